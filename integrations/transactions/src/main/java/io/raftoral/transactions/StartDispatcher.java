@@ -1,9 +1,9 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.access.Caller;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -264,7 +264,7 @@ public final class StartDispatcher implements AutoCloseable {
       return status.allHeld() ? status.firstLostRun() : 0;
     } catch (RefusedException refused) {
       // A node of release 0.6.0 requires the reader role.
-      if (Caller.isDenial(String.valueOf(refused.getMessage()))) {
+      if (RefusalDetail.of(refused) == RefusalDetail.DENIED) {
         return 0;
       }
       throw refused;
@@ -309,7 +309,7 @@ public final class StartDispatcher implements AutoCloseable {
               || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
       boolean mayBeDeployedSoon = isMissing && age(row).compareTo(UPGRADE_GRACE_PERIOD) < 0;
       // An access denial is not permanent: the start succeeds once the access file is corrected.
-      boolean denied = Caller.isDenial(String.valueOf(refused.getMessage()));
+      boolean denied = RefusalDetail.of(refused) == RefusalDetail.DENIED;
       return new SendResult(
           row, 0, refused.getMessage(), !refused.retryable() && !mayBeDeployedSoon && !denied);
     } catch (RuntimeException failed) {

@@ -36,6 +36,42 @@ public interface ClientProvider {
     return client;
   }
 
+  /** Refines {@link RefusedException.Code}, which cannot grow without breaking users' switches. */
+  enum RefusalDetail {
+    NONE,
+    /** The caller lacks a certificate, a role or the right to take a task. */
+    DENIED,
+    /** The node cannot read the request, usually because it runs an older release. */
+    UNSUPPORTED;
+
+    /** Returns the detail of a failed request. */
+    public static RefusalDetail of(RaftoralException failure) {
+      return failure instanceof RefusedException refused && refused.detail != null
+          ? refused.detail
+          : infer(String.valueOf(failure.getMessage()));
+    }
+
+    /**
+     * The only place that recognizes a refusal by its message. Nodes before 0.8.0 send no detail,
+     * and an exception that an interceptor has copied lacks it. Older clients match the same
+     * phrases.
+     */
+    public static RefusalDetail infer(String message) {
+      if (message.matches("[\\w.-]+ is not authorized: .*")) {
+        return DENIED;
+      }
+      return message.contains(" cannot read the request") ? UNSUPPORTED : NONE;
+    }
+
+    /** Adds this detail to a new exception, and returns the exception. */
+    public RaftoralException attachTo(RaftoralException failure) {
+      if (failure instanceof RefusedException refused) {
+        refused.detail = this;
+      }
+      return failure;
+    }
+  }
+
   /** Returns the position from which {@link RaftoralClient#retryStep} restarts a finished run. */
   static long retryPoint(RaftoralClient client, RunDescription run, String step) {
     return RestartPoint.forRetry(client, run, step);

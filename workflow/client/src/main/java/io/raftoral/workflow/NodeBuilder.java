@@ -628,7 +628,9 @@ public final class NodeBuilder {
    * this call. The value codec may be set later.
    */
   public RaftoralClient client() {
-    return valueCodec != null ? client(valueCodec) : Providers.clients().withCodec(client(null), () -> valueCodec);
+    return valueCodec != null
+        ? client(valueCodec)
+        : Providers.clients().withCodec(client(null), () -> valueCodec);
   }
 
   private RaftoralClient client(@Nullable ValueCodec codec) {

@@ -1,5 +1,7 @@
 package io.raftoral.workflow;
 
+import org.jspecify.annotations.Nullable;
+
 /** Thrown when a request is refused. The request is guaranteed not to have been executed. */
 public final class RefusedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
@@ -15,8 +17,8 @@ public final class RefusedException extends RaftoralException {
     /** No such workflow type is registered. */
     UNKNOWN_TYPE,
     /**
-     * The ID belongs to a run with a different type or input, or the request conflicts with an existing schedule,
-     * deduplication key or revision.
+     * The ID belongs to a run with a different type or input, or the request conflicts with an
+     * existing schedule, deduplication key or revision.
      */
     ID_IN_USE,
     /** The request or its input is invalid. */
@@ -24,7 +26,8 @@ public final class RefusedException extends RaftoralException {
     /** The run has ended, and accepts no more requests. */
     RUN_ENDED,
     /**
-     * The node is shutting down or has failed, or a node lacks something that the request requires. Retry the request.
+     * The node is shutting down or has failed, or a node lacks something that the request requires.
+     * Retry the request.
      */
     UNAVAILABLE
   }
@@ -32,7 +35,13 @@ public final class RefusedException extends RaftoralException {
   /** Why the request was refused. */
   private final Code code;
 
-  /** Creates an exception with a reason code and a message that states what was refused and what to do. */
+  /** Transient, so that it is no part of a stored value. */
+  transient ClientProvider.@Nullable RefusalDetail detail;
+
+  /**
+   * Creates an exception with a reason code and a message that states what was refused and what to
+   * do.
+   */
   public RefusedException(Code code, String message) {
     super(message);
     this.code = code;

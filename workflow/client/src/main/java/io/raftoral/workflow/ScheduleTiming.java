@@ -19,7 +19,8 @@ public sealed interface ScheduleTiming {
    * {@code *} or a step in the minute or hour field do not make up for skipped times. Those with
    * {@code *} in the hour field run in every elapsed hour.
    *
-   * @param expression the cron expression, such as {@code 30 6 * * MON-FRI}. At the end of a range, write Sunday as 7: {@code SAT-7}
+   * @param expression the cron expression, such as {@code 30 6 * * MON-FRI}. At the end of a range,
+   *     write Sunday as 7: {@code SAT-7}
    * @param zone a time zone ID that the leader's JVM knows, such as {@code Europe/Paris}
    */
   record Cron(String expression, String zone) implements ScheduleTiming {

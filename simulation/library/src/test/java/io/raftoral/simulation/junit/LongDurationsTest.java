@@ -1,22 +1,22 @@
 package io.raftoral.simulation.junit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
-import java.util.stream.Stream;
-import java.time.temporal.ChronoUnit;
-import io.raftoral.workflow.WorkflowFailedException;
-import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.RetryLaterException;
-import io.raftoral.workflow.RunFilter;
+
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Virtual time advances by years without skipping any due work. */
@@ -146,11 +146,19 @@ class LongDurationsTest {
                     .call());
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).build().open()) {
       assertAll(
-          Stream.of(Duration.ofDays(1), Duration.ofMillis(Long.MAX_VALUE), ChronoUnit.FOREVER.getDuration())
+          Stream.of(
+                  Duration.ofDays(1),
+                  Duration.ofMillis(Long.MAX_VALUE),
+                  ChronoUnit.FOREVER.getDuration())
               .map(
                   delay ->
                       () ->
-                          assertThatThrownBy(() -> cluster.client().start(type, "w" + delay, delay).result(Duration.ofHours(2)))
+                          assertThatThrownBy(
+                                  () ->
+                                      cluster
+                                          .client()
+                                          .start(type, "w" + delay, delay)
+                                          .result(Duration.ofHours(2)))
                               .isInstanceOf(WorkflowFailedException.class)
                               .hasMessageContaining("closed")));
       assertThat(attempts).hasValue(3);

@@ -17,14 +17,6 @@ import org.jspecify.annotations.Nullable;
 public record Caller(
     String user, String credential, Set<AccessRole> roles, @Nullable Set<String> tasks) {
 
-  /**
-   * Returns whether a refusal's message says that the client lacks a role or a task. Denials have
-   * no refusal code of their own, so the start of their messages must not change.
-   */
-  public static boolean isDenial(String message) {
-    return message.matches("[\\w.-]+ is not authorized: .*");
-  }
-
   /** Returns whether the roles grant a permission. */
   public boolean has(Permission permission) {
     return permission.isGrantedTo(roles);

@@ -1,9 +1,9 @@
 package io.raftoral.workflow.base;
 
-import java.util.concurrent.TimeUnit;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

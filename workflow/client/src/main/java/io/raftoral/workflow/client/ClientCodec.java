@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
@@ -507,7 +508,8 @@ public final class ClientCodec {
           out.setRefused(
               ClientProto.Refused.newBuilder()
                   .setCode(code(refused.refusal()))
-                  .setMessage(refused.message()));
+                  .setMessage(refused.message())
+                  .setDetail(code(refused.detail())));
       case Answer.Started started ->
           out.setStarted(ClientProto.Started.newBuilder().setRun(started.run()));
       case Answer.Completed completed ->
@@ -588,7 +590,10 @@ public final class ClientCodec {
     Answer answer =
         switch (in.getBodyCase()) {
           case REFUSED ->
-              new Answer.Refused(refusal(in.getRefused().getCode()), in.getRefused().getMessage());
+              new Answer.Refused(
+                  refusal(in.getRefused().getCode()),
+                  in.getRefused().getMessage(),
+                  detail(in.getRefused()));
           case STARTED -> new Answer.Started(in.getStarted().getRun());
           case ENDED -> ended(in.getEnded());
           case ACCEPTED -> new Answer.Accepted();
@@ -750,6 +755,23 @@ public final class ClientCodec {
       case DECISION_SKIP -> Request.Replicas.Decision.SKIP;
       case UNRECOGNIZED ->
           throw new InvalidProtocolBufferException("a decision that this version does not know");
+    };
+  }
+
+  private static ClientProto.Refused.Detail code(RefusalDetail detail) {
+    return switch (detail) {
+      case NONE -> ClientProto.Refused.Detail.DETAIL_NONE;
+      case DENIED -> ClientProto.Refused.Detail.DETAIL_DENIED;
+      case UNSUPPORTED -> ClientProto.Refused.Detail.DETAIL_UNSUPPORTED;
+    };
+  }
+
+  private static RefusalDetail detail(ClientProto.Refused refused) {
+    return switch (refused.getDetail()) {
+      case DETAIL_NONE, UNRECOGNIZED -> RefusalDetail.NONE;
+      case DETAIL_DENIED -> RefusalDetail.DENIED;
+      case DETAIL_UNSUPPORTED -> RefusalDetail.UNSUPPORTED;
+      case DETAIL_UNSPECIFIED -> RefusalDetail.infer(refused.getMessage());
     };
   }
 }

@@ -346,7 +346,7 @@ final class NetworkRequester implements Requester {
       Answer answer = reply.answer();
       if (answer instanceof Answer.Refused rejection) {
         if (!rejection.refusal().retryable()) {
-          throw rejection.refusal().toException(rejection.message());
+          throw rejection.toException();
         }
         maybeExecuted |= rejection.refusal() == Refusal.OUTCOME_UNKNOWN;
         refused = rejection;
@@ -397,7 +397,9 @@ final class NetworkRequester implements Requester {
         case Request.Wait wait -> WaitMultiplexer.unknown(wait, details);
         default ->
             refused != null && refused.refusal() != Refusal.OUTCOME_UNKNOWN
-                ? refused.refusal().toException(refused.message() + " (" + why + ")")
+                ? refused
+                    .detail()
+                    .attachTo(refused.refusal().toException(refused.message() + " (" + why + ")"))
                 : new RefusedException(RefusedException.Code.UNAVAILABLE, details);
       };
     }

@@ -1,11 +1,11 @@
 package io.raftoral.workflow.client;
 
-import java.util.concurrent.TimeUnit;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ChangePage;
 import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientProvider;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
@@ -73,6 +73,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -897,7 +898,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   /** Whether a node refused a request because its release does not know that kind of request. */
   public static boolean isUnsupported(RaftoralException failure) {
-    return String.valueOf(failure.getMessage()).contains(" cannot read the request");
+    return RefusalDetail.of(failure) == RefusalDetail.UNSUPPORTED;
   }
 
   private static RefusedException nodeTooOld(String limitation) {

@@ -125,7 +125,7 @@ public record ProtocolRecovery(Function<Request, Answer> sender) implements Clus
       return ProtocolClient.expected(
           Answer.RecoveryPage.class, sender.apply(new Request.AskRecovery(afterId)));
     } catch (RefusedException refused) {
-      if (!String.valueOf(refused.getMessage()).contains("cannot read the request")) {
+      if (!ProtocolClient.isUnsupported(refused)) {
         throw refused;
       }
       // A cluster with a member older than 0.6.0 has no hold.

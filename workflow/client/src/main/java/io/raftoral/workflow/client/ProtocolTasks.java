@@ -1,5 +1,6 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
@@ -11,7 +12,6 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.Worker;
-import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.payload.Envelopes;
@@ -134,8 +134,9 @@ final class ProtocolTasks implements Tasks {
     answers.forEach(
         (node, answer) -> {
           Answer response = await(answer, deadline.leftMs());
-          if (response instanceof Answer.Refused refused && Caller.isDenial(refused.message())) {
-            throw refused.refusal().toException(refused.message());
+          if (response instanceof Answer.Refused refused
+              && refused.detail() == RefusalDetail.DENIED) {
+            throw refused.toException();
           }
           if (response instanceof Answer.OpenTasks open) {
             open.abandoned().forEach((worker, count) -> abandoned.merge(worker, count, Math::max));
@@ -301,8 +302,9 @@ final class ProtocolTasks implements Tasks {
     Futures.whenDone(
         requester.askNode(address, request, TaskProtocol.POLL_MS),
         answer -> {
-          if (answer instanceof Answer.Refused refused && Caller.isDenial(refused.message())) {
-            poll.completeExceptionally(refused.refusal().toException(refused.message()));
+          if (answer instanceof Answer.Refused refused
+              && refused.detail() == RefusalDetail.DENIED) {
+            poll.completeExceptionally(refused.toException());
           } else if (answer instanceof Answer.Refused) {
             poll.completeOnTimeout(false, PAUSE_MS, TimeUnit.MILLISECONDS);
           } else {

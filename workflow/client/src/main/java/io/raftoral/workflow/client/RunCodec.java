@@ -1,6 +1,5 @@
 package io.raftoral.workflow.client;
 
-import java.util.concurrent.TimeUnit;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.workflow.HistoryEntry;
@@ -31,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.LimitExceededException;
@@ -16,7 +17,6 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunSummary;
-import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.Payloads;
@@ -149,7 +149,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   private static boolean isFinal(RaftoralException failure) {
     return failure instanceof LimitExceededException
         || failure instanceof NodeStoppedException
-        || Caller.isDenial(String.valueOf(failure.getMessage()));
+        || RefusalDetail.of(failure) == RefusalDetail.DENIED;
   }
 
   private byte[] sealed(String workflowId, byte[] json) {

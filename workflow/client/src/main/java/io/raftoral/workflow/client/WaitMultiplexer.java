@@ -60,7 +60,7 @@ final class WaitMultiplexer {
           return answer;
         }
         if (!refused.refusal().retryable()) {
-          throw refused.refusal().toException(refused.message());
+          throw refused.toException();
         }
         Thread.sleep(deadline.pauseLeftMs(retries));
         if (deadline.isOver()) {

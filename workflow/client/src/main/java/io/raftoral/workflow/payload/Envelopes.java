@@ -1,6 +1,5 @@
 package io.raftoral.workflow.payload;
 
-import java.util.function.Supplier;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
@@ -12,6 +11,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -236,7 +236,7 @@ public final class Envelopes {
   public boolean seal() {
     try {
       ValueCodec valueCodec = codec.get();
- return valueCodec != null && valueCodec.encodes();
+      return valueCodec != null && valueCodec.encodes();
     } catch (RuntimeException failed) {
       throw cannotEncrypt(failed);
     }
@@ -541,7 +541,7 @@ public final class Envelopes {
   private @Nullable String opened(Parts parts) {
     try {
       ValueCodec valueCodec = codec.get();
- return valueCodec == null ? null : Payloads.text(valueCodec.decode(parts.value));
+      return valueCodec == null ? null : Payloads.text(valueCodec.decode(parts.value));
     } catch (RuntimeException withoutKey) {
       return null;
     }

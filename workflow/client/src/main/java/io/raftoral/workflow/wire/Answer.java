@@ -6,6 +6,7 @@ import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.workflow.BranchFailedException;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HistoryDetails;
@@ -69,7 +70,17 @@ public sealed interface Answer {
   /**
    * The request was not carried out, or its outcome is unknown: {@link Refusal#OUTCOME_UNKNOWN}.
    */
-  record Refused(Refusal refusal, String message) implements Answer {
+  record Refused(Refusal refusal, String message, RefusalDetail detail) implements Answer {
+    /** Creates a refusal without a detail. */
+    public Refused(Refusal refusal, String message) {
+      this(refusal, message, RefusalDetail.NONE);
+    }
+
+    /** Returns the exception for the API's caller. */
+    public RaftoralException toException() {
+      return detail.attachTo(refusal.toException(message));
+    }
+
     /** Converts an exception to a refusal. */
     public static Refused of(RaftoralException failure) {
       String message = failure.getMessage();

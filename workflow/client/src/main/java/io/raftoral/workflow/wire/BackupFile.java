@@ -1,10 +1,5 @@
 package io.raftoral.workflow.wire;
 
-import java.util.regex.Pattern;
-import java.util.UUID;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Directories;
 import io.raftoral.proto.v1.BackupProto;
@@ -20,6 +15,9 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -32,9 +30,11 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -454,7 +454,8 @@ public final class BackupFile {
         // This is a rename too, whereas ATOMIC_MOVE would replace an existing file.
         Files.move(partial, file);
       } catch (NoSuchFileException deleted) {
-        throw new IOException(partial + " was deleted, probably by another backup to the same file", deleted);
+        throw new IOException(
+            partial + " was deleted, probably by another backup to the same file", deleted);
       }
       Path directory = file.toAbsolutePath().getParent();
       if (directory != null) {

@@ -1,8 +1,8 @@
 package io.raftoral.workflow.wire;
 
-import io.raftoral.workflow.base.Durations;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.base.Durations;
 import io.raftoral.workflow.base.Texts;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,8 @@ public final class GatewayFailures {
     if (!failure.retryable() || !failure.retryAfter().isPositive()) {
       return workerFailure;
     }
-    Map<String, String> delay = Map.of(DELAY_FIELD, Long.toString(Durations.delayMs(failure.retryAfter())));
+    Map<String, String> delay =
+        Map.of(DELAY_FIELD, Long.toString(Durations.delayMs(failure.retryAfter())));
     return new Result.Failure(
         RetryLaterException.class.getName(),
         "retry after " + failure.retryAfter() + ": " + workerFailure.text(),

@@ -1,12 +1,12 @@
 package io.raftoral.workflow.wire;
 
-import java.util.concurrent.TimeUnit;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.wire.Request.ChangeQueue;
 import io.raftoral.workflow.wire.Request.PutQueue;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Converts queue types to and from protobuf. Decoding throws {@link

@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
@@ -53,6 +54,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -416,6 +418,33 @@ class ClientCodecTest {
     ClientCodec.Reply reply = new ClientCodec.Reply(new Answer.Refused(refusal, "because"), "");
     assertThat(ClientCodec.decodeReply(ClientCodec.encode(reply))).isEqualTo(reply);
     assertThat(refusal.toException("because")).hasMessage("because");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mia is not authorized: this request requires the role reader,DENIED",
+    "n1 cannot read the request: unknown kind,UNSUPPORTED",
+    "the input is malformed,NONE"
+  })
+  void theMessageOfARefusalCountsOnlyIfAnOlderNodeSentIt(String message, RefusalDetail inferred)
+      throws Exception {
+    for (RefusalDetail sent : RefusalDetail.values()) {
+      var refused = new Answer.Refused(Refusal.BAD_REQUEST, message, sent);
+      var wire =
+          ClientProto.Answer.parseFrom(ClientCodec.encode(new ClientCodec.Reply(refused, "")));
+      var older = wire.toBuilder().setRefused(wire.getRefused().toBuilder().clearDetail()).build();
+
+      assertThat(detailOf(wire)).isEqualTo(sent);
+      assertThat(detailOf(older)).isEqualTo(inferred);
+      assertThat(older.getRefused().getCode())
+          .isEqualTo(ClientProto.RefusalCode.REFUSAL_CODE_BAD_REQUEST);
+      assertThat(refused.toException()).hasMessage(message).hasNoCause();
+    }
+  }
+
+  private static RefusalDetail detailOf(ClientProto.Answer wire) throws Exception {
+    var refused = (Answer.Refused) ClientCodec.decodeReply(wire.toByteArray()).answer();
+    return RefusalDetail.of(refused.toException());
   }
 
   @Test

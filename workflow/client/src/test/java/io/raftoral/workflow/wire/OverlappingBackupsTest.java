@@ -44,7 +44,8 @@ class OverlappingBackupsTest {
                           paused.complete(true);
                           resumed.join();
                         }
-                        return new Answer.BackupPart("v", header, new byte[bytes], new byte[isLast ? 0 : 1]);
+                        return new Answer.BackupPart(
+                            "v", header, new byte[bytes], new byte[isLast ? 0 : 1]);
                       }),
               Thread::startVirtualThread);
       CompletableFuture.anyOf(paused, result).join();

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.node;
 
 import io.raftoral.transport.tls.CertificateIdentity;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.access.AccessFile;
 import io.raftoral.workflow.access.Caller;
@@ -121,7 +122,7 @@ final class NodeAccess {
    * for denials, and must not retry.
    */
   private static Answer.Refused denied(String why) {
-    return new Answer.Refused(Refusal.BAD_REQUEST, why);
+    return new Answer.Refused(Refusal.BAD_REQUEST, why, RefusalDetail.DENIED);
   }
 
   /**

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.raft.message.Message;
 import io.raftoral.transport.RequestHandler;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
@@ -176,7 +177,7 @@ final class RequestServer implements RequestHandler {
       call = ClientCodec.decodeCall(body);
     } catch (InvalidProtocolBufferException e) {
       String why = members.self().name() + " cannot read the request: " + e.getMessage();
-      send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
+      send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why, RefusalDetail.UNSUPPORTED));
       return;
     }
     if (call.request() instanceof Request.Wait
@@ -524,7 +525,7 @@ final class RequestServer implements RequestHandler {
     return request instanceof Request.AwaitEnd await && refused.refusal().retryable()
         ? new RequestOutcomeUnknownException(
             "result of \"" + await.workflowId() + "\": " + refused.message())
-        : refused.refusal().toException(refused.message());
+        : refused.toException();
   }
 
   private static Answer await(Request request, CompletableFuture<Answer> answer, long timeoutMs) {

@@ -390,7 +390,8 @@ class QuarantineTest {
     }
     supervise(8_000);
 
-    assertThat(List.of(status("steps"), status("parallel"), status("timer"))).containsOnly(RunStatus.COMPLETED);
+    assertThat(List.of(status("steps"), status("parallel"), status("timer")))
+        .containsOnly(RunStatus.COMPLETED);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.transport.tls.CertificateIdentity;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.access.AccessFile;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
@@ -173,6 +174,15 @@ class NodeAccessTest extends RequestServerFixture {
       assertThat(rows).containsExactlyInAnyOrderElementsOf(ALLOWED.lines().toList());
     }
     assertThat(requests().values()).noneMatch(request -> executes(null, request));
+  }
+
+  @Test
+  void aDenialHasItsCodeAndTheWordsThatOlderClientsMatch() {
+    var call = new ClientCodec.Call(TERMINATE, false);
+    var denial = (Answer.Refused) send(client("reader"), call, 0).join();
+
+    assertThat(denial.detail()).isEqualTo(RefusalDetail.DENIED);
+    assertThat(denial.message()).startsWith("reader is not authorized: ");
   }
 
   @Test

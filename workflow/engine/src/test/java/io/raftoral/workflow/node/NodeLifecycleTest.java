@@ -1,18 +1,18 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.ObjectStore;
-import io.raftoral.workflow.PayloadStore;
-import io.raftoral.workflow.EncryptionKeys;
-import io.raftoral.workflow.AesGcm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeStoppedException;
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.RequestFailedException.Reason;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RefusedException;
@@ -16,6 +17,7 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -290,6 +292,9 @@ class RequestServerTest extends RequestServerFixture {
     server.handle(new byte[] {1, 2, 3}, 1000, reply::complete);
     ClientCodec.Reply decoded = ClientCodec.decodeReply(reply.get(60, TimeUnit.SECONDS));
     assertRefused(decoded.answer(), Refusal.BAD_REQUEST);
+    var refused = (Answer.Refused) decoded.answer();
+    assertThat(List.of(refused.detail(), RefusalDetail.infer(refused.message())))
+        .containsOnly(RefusalDetail.UNSUPPORTED);
     assertThat(decoded.leaderAddress()).isEqualTo("127.0.0.1:2");
   }
 

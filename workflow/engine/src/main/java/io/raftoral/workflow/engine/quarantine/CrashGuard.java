@@ -1,7 +1,5 @@
 package io.raftoral.workflow.engine.quarantine;
 
-import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RunProblem;
@@ -20,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -86,7 +86,8 @@ public final class CrashGuard {
     unsaved.set(!executing.isEmpty());
     save();
     long onProbation =
-        suspects.values().stream().map(List::getFirst)
+        suspects.values().stream()
+            .map(List::getFirst)
             .filter(suspect -> suspect.isOnProbation() && !suspect.isQuarantined())
             .count();
     if (onProbation > 0) {
@@ -257,7 +258,10 @@ public final class CrashGuard {
   }
 
   private List<Suspect> sorted() {
-    return suspects.values().stream().flatMap(List::stream).sorted(Comparator.comparingInt(this::rank)).toList();
+    return suspects.values().stream()
+        .flatMap(List::stream)
+        .sorted(Comparator.comparingInt(this::rank))
+        .toList();
   }
 
   /** Whether this node executes no workflow code. */

@@ -1,11 +1,12 @@
 package io.raftoral.workflow.engine.quarantine;
 
-import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.groupingBy;
-import java.util.HashMap;
-import java.util.Comparator;
+import static java.util.stream.Collectors.toList;
+
 import io.raftoral.workflow.engine.quarantine.ExecutionTable.Location;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A branch that was executing when this node's process died, and has made no progress since. A run
- * is as suspect as its most suspect branch. After repeated crashes the run is resumed under {@link Probation}. With enough evidence it is
- * <i>quarantined</i>: this node no longer executes it.
+ * is as suspect as its most suspect branch. After repeated crashes the run is resumed under {@link
+ * Probation}. With enough evidence it is <i>quarantined</i>: this node no longer executes it.
  *
  * @param crashes how often the process died while the branch was executing
  * @param evidence a score that grows only with crashes during which no other run on probation was
@@ -57,24 +58,33 @@ record Suspect(Location location, int crashes, int evidence) {
   }
 
   /**
-   * Returns the suspects after a crash by run, in the order in which the runs are to be tried. The most suspect branch of each run comes first.
+   * Returns the suspects after a crash by run, in the order in which the runs are to be tried. The
+   * most suspect branch of each run comes first.
    *
    * @param executing where threads were executing, the most recently resumed one first
    */
-  static Map<Long, List<Suspect>> afterCrash(List<Suspect> previousSuspects, List<Location> executing) {
+  static Map<Long, List<Suspect>> afterCrash(
+      List<Suspect> previousSuspects, List<Location> executing) {
     Map<Long, List<Suspect>> earlier =
         previousSuspects.stream().collect(groupingBy(Suspect::run, LinkedHashMap::new, toList()));
     Map<Long, List<Suspect>> involved = new LinkedHashMap<>();
     executing.stream()
         .collect(groupingBy(Location::run, LinkedHashMap::new, toList()))
-        .forEach((run, threads) -> involved.put(run, ofRun(threads, earlier.getOrDefault(run, List.of()))));
+        .forEach(
+            (run, threads) ->
+                involved.put(run, ofRun(threads, earlier.getOrDefault(run, List.of()))));
     List<List<Suspect>> runsInTrial =
-        involved.values().stream().filter(run -> run.stream().anyMatch(Suspect::crashedInTrial)).toList();
+        involved.values().stream()
+            .filter(run -> run.stream().anyMatch(Suspect::crashedInTrial))
+            .toList();
     if (runsInTrial.size() == 1) {
       List<Suspect> soleRun = runsInTrial.getFirst();
       int added = executing.getFirst().run() == soleRun.getFirst().run() ? QUARANTINE_EVIDENCE : 1;
       soleRun.replaceAll(
-          each -> each.crashedInTrial() ? new Suspect(each.location, each.crashes, each.evidence + added) : each);
+          each ->
+              each.crashedInTrial()
+                  ? new Suspect(each.location, each.crashes, each.evidence + added)
+                  : each);
     }
     involved.values().forEach(run -> run.sort(MOST_SUSPECT_FIRST));
     earlier.forEach(involved::putIfAbsent);
