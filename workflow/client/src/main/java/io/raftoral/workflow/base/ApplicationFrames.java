@@ -19,7 +19,10 @@ public final class ApplicationFrames {
    */
   public static final String TRACED_TWIN = "$_Woven";
 
-  /** Matches the classes of Raftoral, its simulator and the JDK. */
+  /** Matches either suffix, after the number that a class's further twins have. */
+private static final Pattern SUFFIXES = Pattern.compile("(\\$_\\d+)?\\$[$_]Woven");
+
+/** Matches the classes of Raftoral, its simulator and the JDK. */
   private static final Pattern LIBRARY =
       Pattern.compile(
           "io\\.raftoral\\.workflow\\.([A-Z]|(engine\\.[a-z]+|annotated|weave|base|payload|wire|client)\\.).*"
@@ -65,6 +68,6 @@ public final class ApplicationFrames {
 
   /** Replaces the names of woven copies by those of their originals. */
   public static String withOriginalNames(String text) {
-    return text.replace(TWIN, "").replace(TRACED_TWIN, "");
+    return text.contains("Woven") ? SUFFIXES.matcher(text).replaceAll("") : text;
   }
 }

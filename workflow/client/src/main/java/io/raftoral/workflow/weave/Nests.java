@@ -75,7 +75,7 @@ final class Nests {
    * naming.
    */
   private static String outermost(String name) {
-    String originalName = name.substring(0, name.length() - Twin.SUFFIX.length());
+    String originalName = ApplicationFrames.withOriginalNames(name);
     int dollar = originalName.indexOf('$', originalName.lastIndexOf('/') + 2);
     return dollar < 0 ? originalName : originalName.substring(0, dollar);
   }

@@ -22,7 +22,7 @@ final class Traces {
       StackTraceElement frame = trace[i];
       if (ApplicationFrames.isTwin(frame.getClassName())) {
         String name =
-            frame.getClassName().substring(0, frame.getClassName().length() - Twin.SUFFIX.length());
+            ApplicationFrames.withOriginalNames(frame.getClassName());
         trace[i] =
             new StackTraceElement(
                 frame.getClassLoaderName(),

@@ -1,5 +1,9 @@
 package io.raftoral.workflow.weave;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.HashSet;
+import java.util.Set;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.Debugger;
@@ -43,6 +47,11 @@ public final class Twin {
   private static final class TwinHolder {
     private volatile Class<?> twin = Void.class;
 
+/** The renaming with which {@link #twin} was built. */
+private Map<String, String> names = Map.of();
+
+private int copies = 1;
+
     /** The result of {@link #of}. */
     private volatile Class<?> registered = Void.class;
   }
@@ -51,6 +60,9 @@ public final class Twin {
   private final ClassIndex index;
   private final Map<String, String> names = new LinkedHashMap<>();
   private final Class<?> type;
+
+/** The classes whose twins another workflow class has already defined. */
+private final Map<String, Class<?>> reused = new HashMap<>();
 
   private Twin(Class<?> type) {
     this.type = type;
@@ -94,7 +106,7 @@ public final class Twin {
     }
     try {
       return Class.forName(
-          name.substring(0, name.length() - SUFFIX.length()), false, woven.getClassLoader());
+          ApplicationFrames.withOriginalNames(name), false, woven.getClassLoader());
     } catch (ClassNotFoundException e) {
       return woven;
     }
@@ -109,8 +121,7 @@ public final class Twin {
 
   private Class<?> define() {
     try {
-      WeavingGroup.of(index, type.getName().replace('.', '/'))
-          .forEach(each -> names.put(each, each + suffix(each)));
+      chooseNames();
       // Also with the agent, so that it accepts no class that production would reject.
       Map<String, byte[]> built = build();
       boolean hasAgent = LoadTimeWeaver.hasWoven(type);
@@ -127,11 +138,12 @@ public final class Twin {
       }
       Class<?> result = type;
       for (String original : superclassesFirst()) {
-        Class<?> loaded = Class.forName(ClassIndex.shown(original), false, type.getClassLoader());
-        Class<?> twin = define(loaded, built.getOrDefault(original, new byte[0]));
-        TWINS.get(loaded).twin = twin;
-        result = loaded == type ? twin : result;
-      }
+        Class<?> loaded = load(original);
+TwinHolder holder = TWINS.get(loaded);
+Class<?> twin = reused.containsKey(original) ? holder.twin : define(loaded, built.getOrDefault(original, new byte[0]));
+if (holder.twin == Void.class) { holder.twin = twin; holder.names = names; }
+result = loaded == type ? twin : result;
+}
       return result;
     } catch (UnweavableException e) {
       throw new ConfigurationException(
@@ -147,10 +159,31 @@ public final class Twin {
     }
   }
 
-  private static Class<?> define(Class<?> original, byte[] twin) {
-    if (TWINS.get(original).twin != Void.class) {
-      return TWINS.get(original).twin;
-    }
+  private Class<?> load(String name) throws ClassNotFoundException {
+return Class.forName(ClassIndex.shown(name), false, type.getClassLoader());
+}
+
+/** Reuses existing twins, unless one of them expects other classes than this group passes. */
+private void chooseNames() throws ClassNotFoundException {
+for (String each : WeavingGroup.of(index, type.getName().replace('.', '/'))) {
+  names.put(each, each + suffix(each));
+  if (TWINS.get(load(each)).twin != Void.class) { reused.put(each, load(each)); }
+}
+// Journals contain the names of exceptions, which must not depend on the order of registration.
+if (reused.entrySet().stream().anyMatch(each -> isIncompatible(each.getKey(), TWINS.get(each.getValue())))
+    && reused.values().stream().noneMatch(Throwable.class::isAssignableFrom)) {
+  reused.forEach((name, loaded) -> names.put(name, name + "$_" + ++TWINS.get(loaded).copies + suffix(name)));
+  reused.clear();
+}
+}
+
+private boolean isIncompatible(String original, TwinHolder existing) {
+ClassModel model = WeavingGroup.model(index, original);
+String descriptors = Stream.concat(model.methods().stream().map(each -> each.methodType()), model.fields().stream().map(each -> each.fieldType())).collect(Collectors.joining());
+return names.entrySet().stream().anyMatch(each -> existing.names.containsKey(each.getKey()) ? !each.getValue().equals(existing.names.get(each.getKey())) : descriptors.contains("L" + each.getKey() + ";"));
+}
+
+private static Class<?> define(Class<?> original, byte[] twin) {
     try {
       return MethodHandles.privateLookupIn(original, MethodHandles.lookup()).defineClass(twin);
     } catch (IllegalAccessException e) {
@@ -181,11 +214,13 @@ public final class Twin {
     ClassSource twins = renamed::get;
     ClassIndex all = new ClassIndex(twins.or(files));
     Map<String, byte[]> built = new LinkedHashMap<>();
-    names.forEach((original, twin) -> built.put(original, build(all, originals, twin)));
+    // A loaded nest host accepts no further members.
+List<String> newTwins = originals.keySet().stream().filter(twin -> !reused.containsKey(originals.get(twin))).toList();
+newTwins.forEach(twin -> built.put(ApplicationFrames.withOriginalNames(twin), build(all, originals, twin, newTwins)));
     return built;
   }
 
-  private static byte[] build(ClassIndex all, Map<String, String> originals, String twin) {
+  private static byte[] build(ClassIndex all, Map<String, String> originals, String twin, List<String> newTwins) {
     ClassModel model = java.util.Objects.requireNonNull(all.find(twin));
     ClassWeaver weaver = new ClassWeaver(all);
     // Bridges hide calls of private methods, so they come second.
@@ -195,7 +230,7 @@ public final class Twin {
             new Bridges(all, originals)
                 .build(
                     withServices == null ? model : weaver.classFile().parse(withServices), weaver),
-            originals.keySet());
+            newTwins);
     ClassModel complete = java.lang.classfile.ClassFile.of().parse(bridged);
     byte[] woven = weaver.weaveMembers(complete);
     return woven == null ? bridged : woven;
