@@ -44,7 +44,10 @@ final class EffectSite {
   private final boolean mayWrite;
   private final String name;
   private final String effectLabel;
-  private final Type type;
+  
+/** The method as the source code declares it, if {@link #method} is a bridge. */
+private final Method declaration;
+
   private final MethodHandle body;
   private final @Nullable MethodHandle noOp;
   private final boolean noOpTakesOutcome;
@@ -113,7 +116,7 @@ final class EffectSite {
     effectLabel = "@SideEffect " + Twin.original(owner).getSimpleName() + "." + method.getName();
     hasReceiver = !Modifier.isStatic(method.getModifiers());
     name = annotation.name().isEmpty() ? method.getName() : annotation.name();
-    type = method.getGenericReturnType() == void.class ? Void.class : method.getGenericReturnType();
+    declaration = Generics.bridged(method);
     delivery = annotation.delivery();
     retry = policy(annotation.retry());
     timeout = duration("timeout", annotation.timeout());
@@ -316,7 +319,7 @@ final class EffectSite {
             effectLabel + ": retry attempts must be at least 1, but are " + declared.attempts());
       }
       if (!declared.thenWait()) {
-        return RetryPolicy.NONE.notOn(List.of(declared.notOn()));
+        return RetryPolicy.NONE.notOn(List.of(declared.notOn())).notExecutedOn(List.of(declared.notExecutedOn()));
       }
     }
     Duration backoff = parseDuration("retry backoff", declared.backoff());
@@ -356,7 +359,7 @@ final class EffectSite {
       return run(arguments);
     }
     WorkflowContext context = Current.CONTEXT.get();
-    Type resolved = hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
+    Type resolved = resultType(context, arguments);
     QueueEntry entry = limit == null || key == null ? limit : withKey(limit, key, arguments);
     try {
       return callDurably(
@@ -375,7 +378,17 @@ final class EffectSite {
     }
   }
 
-  private Rebuilder exceptionsOf(WorkflowContext context) {
+  private Type resultType(WorkflowContext context, Object[] arguments) {
+if (has(context, RunFeature.GENERIC_RESULTS)) { return ResultTypes.of(declaration, arguments); }
+Type type = method.getGenericReturnType();
+return hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
+}
+
+private static boolean has(WorkflowContext context, RunFeature feature) {
+return context instanceof RunOfFormat run && run.has(feature);
+}
+
+private Rebuilder exceptionsOf(WorkflowContext context) {
     return context instanceof RunOfFormat run
         ? exceptions.forRun(
             run.has(RunFeature.LOSSLESS_VALUES), run.has(RunFeature.REBUILT_CLOSED_FIELDS))
@@ -465,7 +478,7 @@ final class EffectSite {
         context
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(context, arguments))
             .withDelivery(delivery)
-            .withRetry(retry);
+            .withRetry(retry.maxAttempts() > 1 || thenWait || has(context, RunFeature.SINGLE_ATTEMPT_REJECTIONS) ? retry : retry.notExecutedOn(List.of()));
     ArgumentFingerprints.Site fingerprintSite = parameters;
     if (fingerprintSite != null
         && effect instanceof ArgumentFingerprints.Recorder<@Nullable Object> recorder) {

@@ -180,6 +180,18 @@ public enum RunFeature {
    * An inherited key waits for its step if a marker has inserted others. Copied entries use none.
    */
   KEYS_FOLLOW_INSERTED_STEPS(Format.EIGHTH, Scope.RUN),
+
+  /** A side effect's result type is not erased by a bridge method or a {@code Class} argument. */
+  GENERIC_RESULTS(Format.EIGHTH, Scope.JOURNAL),
+
+  /** A public class has the public handlers of its package-private superclasses. */
+  BRIDGED_HANDLERS(Format.EIGHTH, Scope.JOURNAL),
+
+  /** An annotation's {@code notExecutedOn} also applies to a single attempt. */
+  SINGLE_ATTEMPT_REJECTIONS(Format.EIGHTH, Scope.JOURNAL),
+
+  /** The arguments of continue-as-new are matched to the parameters of the entry method. */
+  MATCHED_CONTINUE_ARGUMENTS(Format.EIGHTH, Scope.JOURNAL),
   ;
 
   /** Which runs have a feature. */
