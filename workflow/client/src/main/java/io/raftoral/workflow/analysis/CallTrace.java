@@ -56,6 +56,9 @@ record CallTrace(
   private static final Pattern STATIC_MUTATORS =
       Pattern.compile(
           "java/util/(Collections|Arrays)\\.(sort|shuffle|reverse|swap|fill|rotate|addAll|setAll|replaceAll)");
+  private static final Pattern ALLOWED_IN_QUERIES =
+      Pattern.compile(
+          "context|isRunning|isEffect|id|workflowId|headers?|dueTime|logger|replicated|name");
   private static final Pattern COPIES = Pattern.compile("stream|collect|clone|deepCopy|to[A-Z].*");
 
   private static final Pattern ELEMENT_ACCESS =
@@ -231,6 +234,10 @@ record CallTrace(
    */
   private @Nullable Aliases callApi(String type) {
     Context context = caller.context();
+    trace.constructorNeedsRun |=
+        context.role() == Role.CONSTRUCTOR
+            && type.matches("Workflow|WorkflowContext|ReplicatedVar")
+            && !ALLOWED_IN_QUERIES.matcher(name).matches();
     switch (type.equals("Workflow") || type.equals("WorkflowContext") ? name : type + "." + name) {
       case "replicated" -> {
         List<Aliases.Literal> names = arguments().getFirst().only(Aliases.Literal.class);

@@ -41,6 +41,7 @@ public final class CodeAnalysis {
   private final boolean annotated;
   private final Initialization initialization;
   private final boolean complete;
+  private final boolean constructorNeedsRun;
   private final boolean mayCompensate;
   private final Set<Target> mutatedInPlace;
   private final Set<String> mutatingQueries;
@@ -52,9 +53,15 @@ public final class CodeAnalysis {
   private final Map<String, Set<Target>> replayedState;
 
   private CodeAnalysis(StateTrace trace) {
-    StateRules rules = new StateRules(trace);
+    this(trace, trace);
+  }
+
+  /** Only {@code pinned} decides how runs execute, so that {@code trace} can be improved. */
+  private CodeAnalysis(StateTrace pinned, StateTrace trace) {
+    StateRules rules = new StateRules(pinned);
     threadsReason = rules.threadsReason();
-    initialization = Initialization.of(trace, rules);
+    initialization = Initialization.of(pinned, rules);
+    constructorNeedsRun = trace.constructorNeedsRun;
     annotated = !trace.workflow.isEmpty();
     complete = trace.isComplete();
     mayCompensate = !complete || trace.registersCompensation;
@@ -66,7 +73,8 @@ public final class CodeAnalysis {
           trace.failure);
     }
     mutatedInPlace =
-        rules.unrecordedMutations().stream().map(StateEvent::target).collect(Collectors.toSet());
+        new StateRules(trace)
+            .unrecordedMutations().stream().map(StateEvent::target).collect(Collectors.toSet());
     Set<Target> unrecorded = new HashSet<>(mutatedInPlace);
     assignedByCallbacks = trace.fieldsAssignedByCallbacks();
     unrecorded.addAll(assignedByCallbacks);
@@ -80,10 +88,11 @@ public final class CodeAnalysis {
         unrecorded.add(event.target());
       }
     }
-    caughtWaits = trace.caughtWaits;
+    caughtWaits = pinned.isComplete() ? pinned.caughtWaits : Set.of();
     order = trace.order;
     addViews(trace, unrecorded);
-    replayedState = queries(trace, event -> unrecorded.contains(event.target()));
+    replayedState =
+        queries(trace, event -> constructorNeedsRun || unrecorded.contains(event.target()));
     replayedState.values().forEach(state -> addViews(trace, state));
     mutatingQueries = queries(trace, StateEvent::changes).keySet();
   }
@@ -128,7 +137,9 @@ public final class CodeAnalysis {
   /** Analyzes a workflow class from its class file. */
   public static CodeAnalysis of(
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
-    return new CodeAnalysis(StateTrace.ofClass(index, workflow, isApplication, false));
+    return new CodeAnalysis(
+        StateTrace.ofClass(index, workflow, isApplication, false),
+        StateTrace.forQueries(index, workflow, isApplication));
   }
 
   /** Analyzes code of the plain API from its class file. */
@@ -164,7 +175,9 @@ public final class CodeAnalysis {
 
   /** Whether a query handler may read state that the stored variables do not have. */
   public boolean queryNeedsReplay(String query) {
-    return annotated ? !complete || replayedState.containsKey(query) : !mutatedInPlace.isEmpty();
+    return annotated
+        ? !complete || constructorNeedsRun || replayedState.containsKey(query)
+        : !mutatedInPlace.isEmpty();
   }
 
   /** Whether main code with this stack can no longer change what a replayed query reads. */
@@ -178,9 +191,7 @@ public final class CodeAnalysis {
   /** Whether the main code catches an exception at a wait for a child, and at no other wait. */
   public boolean catchesOnlyAtChildWaits(Throwable thrown) {
     List<CaughtWait> matching = caughtWaits.stream().filter(each -> each.catches(thrown)).toList();
-    return complete
-        && !matching.isEmpty()
-        && matching.stream().allMatch(CaughtWait::guardsChildWait);
+    return !matching.isEmpty() && matching.stream().allMatch(CaughtWait::guardsChildWait);
   }
 
   /** Whether a variable may differ from its last assigned value. */

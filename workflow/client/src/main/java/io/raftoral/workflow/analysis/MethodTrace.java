@@ -11,6 +11,7 @@ import java.lang.classfile.CodeElement;
 import java.lang.classfile.Label;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.TypeKind;
+import java.lang.classfile.constantpool.ConstantPoolBuilder;
 import java.lang.classfile.instruction.ArrayLoadInstruction;
 import java.lang.classfile.instruction.ArrayStoreInstruction;
 import java.lang.classfile.instruction.BranchInstruction;
@@ -39,6 +40,7 @@ import java.lang.classfile.instruction.ThrowInstruction;
 import java.lang.classfile.instruction.TypeCheckInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,7 +112,7 @@ final class MethodTrace {
     frame.unrecorded.addAll(caller.unrecorded);
     for (CodeElement element : method.method().code().orElseThrow()) {
       instruction++;
-      step(element);
+      step(trace.isForQueries ? unwoven(element) : element);
       followsDup =
           element instanceof StackInstruction stack
               && (stack.opcode() == Opcode.DUP || stack.opcode() == Opcode.DUP2);
@@ -144,6 +146,24 @@ final class MethodTrace {
     } else if (block.stream().anyMatch(each -> each.kind() == Kind.WAIT)) {
       trace.caughtWaits.add(CaughtWait.of(exception, block));
     }
+  }
+
+  /** Returns the field access that build-time weaving has replaced, or the element itself. */
+  private static CodeElement unwoven(CodeElement element) {
+    if (element instanceof InvokeDynamicInstruction site
+        && site.bootstrapMethod().owner().displayName().equals("Bootstraps")
+        && site.bootstrapMethod().methodName().matches("read|assign")) {
+      MethodTypeDesc type = site.typeSymbol();
+      boolean reads = type.parameterCount() == 1;
+      return FieldInstruction.of(
+          reads ? Opcode.GETFIELD : Opcode.PUTFIELD,
+          ConstantPoolBuilder.of()
+              .fieldRefEntry(
+                  type.parameterType(0),
+                  site.name().stringValue(),
+                  reads ? type.returnType() : type.parameterType(1)));
+    }
+    return element;
   }
 
   private void step(CodeElement element) {
@@ -458,8 +478,10 @@ final class MethodTrace {
     frame.push(TypeKind.from(type), isImmutable(type) ? value.loads() : value);
   }
 
-  private static boolean isImmutable(ClassDesc type) {
-    return type.isPrimitive() || IMMUTABLE.matcher(ClassIndex.internal(type)).matches();
+  private boolean isImmutable(ClassDesc type) {
+    String name = ClassIndex.internal(type);
+    return type.isPrimitive()
+        || IMMUTABLE.matcher(name).matches() && !(trace.isForQueries && trace.isApplication(name));
   }
 
   Context context() {
@@ -585,6 +607,9 @@ final class MethodTrace {
   void emit(Kind kind, Target target, String what) {
     StateEvent event = new StateEvent(kind, target, context, method, line, what);
     trace.events.add(event);
+    trace.constructorNeedsRun |=
+        context.role() == Role.CONSTRUCTOR
+            && (event.yields() || kind == Kind.REASSIGN && target.storage() == Storage.COLLECTION);
     trace.order.onEvent(event, trace.mutableFields.contains(target));
     trace.firstStep.onEvent(event);
     if (isInExactBody() && (event.assigns() || kind == Kind.MUTATE && trace.isOwned(target))) {

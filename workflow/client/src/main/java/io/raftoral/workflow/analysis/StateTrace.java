@@ -88,6 +88,16 @@ public final class StateTrace {
    */
   final boolean isExact;
 
+  /**
+   * Whether this trace also sees bridged handlers, fields that were woven at build time, and the
+   * application's own loggers. Other traces must not, because they choose schedulers and reject
+   * code.
+   */
+  boolean isForQueries;
+
+  /** Whether a constructor uses the workflow API in a way that a query may not. */
+  boolean constructorNeedsRun;
+
   /** The steps that each call reaches. */
   public final StepSites steps = new StepSites();
 
@@ -142,11 +152,20 @@ public final class StateTrace {
 
   public static StateTrace ofClass(
       ClassIndex index, ClassModel model, Predicate<String> application, boolean isExact) {
-    StateTrace trace = new StateTrace(index, ClassIndex.name(model), application, isExact);
+    return new StateTrace(index, ClassIndex.name(model), application, isExact).traceClass(model);
+  }
+
+  static StateTrace forQueries(ClassIndex index, ClassModel model, Predicate<String> application) {
+    StateTrace trace = new StateTrace(index, ClassIndex.name(model), application, false);
+    trace.isForQueries = true;
+    return trace.traceClass(model);
+  }
+
+  private StateTrace traceClass(ClassModel model) {
     WorkflowShape shape = ShapeReader.read(index, model);
-    trace.instantiated.add(trace.workflow);
-    trace.repeat(() -> trace.enterClass(model, shape));
-    return trace;
+    instantiated.add(workflow);
+    repeat(() -> enterClass(model, shape));
+    return this;
   }
 
   public static StateTrace ofPlain(
@@ -232,7 +251,7 @@ public final class StateTrace {
                       Annotated.has(tool, "SideEffect") ? Role.BODY : Role.MAIN,
                       tool.methodName().stringValue()));
     }
-    for (HandlerMethod handler : shape.handlers()) {
+    for (HandlerMethod handler : isForQueries ? shape.handlers() : shape.unbridgedHandlers()) {
       Role role =
           switch (handler.kind()) {
             case SIGNAL -> Role.SIGNAL;

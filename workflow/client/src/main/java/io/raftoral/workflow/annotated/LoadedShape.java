@@ -6,6 +6,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import io.raftoral.workflow.bytecode.KotlinCode;
+import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.weave.EntryCandidates;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.HandlerMethod.Kind;
@@ -109,18 +110,27 @@ final class LoadedShape {
   private List<HandlerMethod> handlers() {
     List<HandlerMethod> handlers = new ArrayList<>();
     Set<String> overridden = new HashSet<>();
+    Set<String> bridged = new HashSet<>();
     for (Class<?> owner : classHierarchy) {
       for (Method method : owner.getDeclaredMethods()) {
-        // A bridge method copies its target's annotations, so it is skipped. Its signature is still
-        // recorded, to hide the generic superclass method that it overrides.
-        if (overridden.add(method.getName() + WorkflowClass.descriptor(method))
-            && !method.isBridge()) {
+        String descriptor = WorkflowClass.descriptor(method);
+        String signature = method.getName() + descriptor;
+        // Bridge methods are treated as in HandlerReader.
+        if (method.isBridge()) {
+          boolean callsSuper =
+              WorkflowClass.descriptor(Generics.bridged(method)).equals(descriptor);
+          (callsSuper ? bridged : overridden).add(signature);
+        } else if (overridden.add(signature)) {
           for (Kind kind : Kind.values()) {
             String name = nameOf(method, kind);
             if (name != null) {
               handlers.add(
                   new HandlerMethod(
-                      kind, name.isEmpty() ? method.getName() : name, reference(method), null));
+                      kind,
+                      name.isEmpty() ? method.getName() : name,
+                      reference(method),
+                      null,
+                      bridged.contains(signature)));
             }
           }
         }

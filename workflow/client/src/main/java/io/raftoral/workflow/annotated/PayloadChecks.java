@@ -40,14 +40,16 @@ final class PayloadChecks {
    * Checks the parameters and results of the entry method and the handlers, the results of side
    * effects, and the replicated fields.
    *
+   * @return the types of the arguments and results that clients exchange, with their components
    * @throws ConfigurationException listing what would be lost
    */
-  static void check(WorkflowClass workflow) {
+  static Set<Type> check(WorkflowClass workflow) {
     PayloadChecks checks = new PayloadChecks(TypedHandler.editionOf(workflow.type()));
     checks.method(workflow.entry(), workflow.arguments(), workflow.returned());
-    workflow
-        .handlers()
+    workflow.handlers().stream()
+        .filter(each -> !each.isBridged())
         .forEach(each -> checks.method(each.method(), each.arguments(), each.returned()));
+    Set<Type> exchanged = Set.copyOf(checks.seen);
     for (Class<?> each = workflow.type();
         each != null && each != Object.class;
         each = each.getSuperclass()) {
@@ -74,6 +76,11 @@ final class PayloadChecks {
               + String.join("\n  - ", checks.problems)
               + "\nUse records, enums, sealed types of records, or collections of them, or another supported class (docs/values.md)");
     }
+    workflow.handlers().stream()
+        .filter(TypedHandler::isBridged)
+        .forEach(each -> checks.method(each.method(), each.arguments(), each.returned()));
+    checks.problems.forEach(each -> LintWarnings.warn(LOG, each));
+    return exchanged;
   }
 
   private static String displayName(Method method) {

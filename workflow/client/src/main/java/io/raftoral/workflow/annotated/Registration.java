@@ -28,6 +28,7 @@ import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.Woven;
 import io.raftoral.workflow.weave.WovenClass;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Arrays;
@@ -71,7 +72,7 @@ public final class Registration {
   public static WorkflowType<?, ?> of(
       Class<?> type, boolean weave, LintPolicy lint, Object... dependencies) {
     WorkflowClass workflow = WorkflowClass.of(type);
-    PayloadChecks.check(workflow);
+    Set<Type> payloads = PayloadChecks.check(workflow);
     RegistrationLint.check(type, lint);
     if (!weave && !type.isAnnotationPresent(WovenClass.class)) {
       throw new ConfigurationException(
@@ -83,6 +84,7 @@ public final class Registration {
     }
     Class<?> woven = Twin.of(type);
     Effects.check(woven);
+    RegistrationLint.checkValues(type, payloads);
     Registration registration = new Registration(workflow, woven, dependencies);
     WorkflowType<Object, Object> plain = workflow.plain(registration.new Code());
     if (plain.edition() == 2) {
@@ -90,7 +92,11 @@ public final class Registration {
         checkResult(effect);
         Arrays.stream(dependencies)
             .filter(effect.getDeclaringClass()::isInstance)
-            .forEach(service -> checkOverrides(effect, service));
+            .forEach(
+                service -> {
+                  checkOverrides(effect, service);
+                  RegistrationLint.checkResult(effect, service.getClass());
+                });
       }
     }
     for (TypedHandler each : workflow.handlers()) {
@@ -251,6 +257,11 @@ public final class Registration {
   }
 
   private void registerHandler(WorkflowContext context, Object object, TypedHandler handler) {
+    if (handler.isBridged()
+        && context instanceof RunOfFormat run
+        && !run.has(RunFeature.BRIDGED_HANDLERS)) {
+      return;
+    }
     TypeRef<@Nullable Object> argument = TypeRef.of(handler.arguments().inputType());
     TypeRef<@Nullable Object> result = TypeRef.of(handler.returned().plainType());
     switch (handler.kind()) {

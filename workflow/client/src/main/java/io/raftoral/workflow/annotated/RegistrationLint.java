@@ -5,6 +5,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.analysis.StateTrace;
+import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
@@ -15,12 +16,16 @@ import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.lint.scan.PayloadTypes;
 import io.raftoral.workflow.lint.scan.Scan;
 import io.raftoral.workflow.lint.scan.StateLint;
+import io.raftoral.workflow.weave.ResultTypes;
 import io.raftoral.workflow.weave.ShapeReader;
+import io.raftoral.workflow.weave.WeavingGroup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.classfile.ClassModel;
 import java.lang.ref.WeakReference;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -77,6 +82,7 @@ final class RegistrationLint {
     }
     Scan.Result scanned = Scan.of(index, model, Application.loadedWith(type, name), shared.rules);
     StateLint state = StateLint.of(index, model, Application.loadedWith(type, name));
+    state.addNotes(scanned.notes());
     List<Finding> findings = state.withoutSafeSharing(scanned.findings());
     // No released program declares edition 2, so it needs no leniency.
     boolean isLenient = ShapeReader.declaredEdition(model) != 2;
@@ -139,6 +145,49 @@ final class RegistrationLint {
     }
     if (!errors.isEmpty()) {
       throw new ConfigurationException(workflow + " uses its state unsafely:" + errors);
+    }
+  }
+
+  /** Warns about values that are decoded as another class than the woven code expects. */
+  static synchronized void checkValues(Class<?> type, Set<Type> payloads) {
+    String name = type.getName().replace('.', '/');
+    ClassIndex index = shared(type.getClassLoader()).index;
+    Set<String> copied =
+        WeavingGroup.isWoven(Objects.requireNonNull(index.find(name)))
+            ? Set.of()
+            : WeavingGroup.of(index, name);
+    for (Type each : payloads) {
+      if (copied.contains(each.getTypeName().replaceFirst("<.*", "").replace('.', '/'))) {
+        LintWarnings.warn(
+            LOG,
+            each.getTypeName()
+                + " refers to the workflow class "
+                + type.getName()
+                + ", so registration copies it, and runs and handlers that receive or return it fail."
+                + " Move that code into the workflow class, let it take an interface, or weave at build time");
+      }
+    }
+    for (Class<?> each = type; each != null; each = each.getSuperclass()) {
+      for (Method method : each.getDeclaredMethods()) {
+        if (method.isAnnotationPresent(SideEffect.class) && !method.isBridge()) {
+          checkResult(method, type);
+        }
+      }
+    }
+  }
+
+  /** Warns if a side effect's result type is unknown at run time. */
+  static void checkResult(Method effect, Class<?> receiver) {
+    for (String variable : ResultTypes.unboundVariables(effect, receiver)) {
+      LintWarnings.warn(
+          LOG,
+          "the result of @SideEffect "
+              + receiver.getName()
+              + "."
+              + effect.getName()
+              + " has the unbound type variable "
+              + variable
+              + ", so the workflow may get a Map instead of its object. Bind it in a subclass or with a Class parameter");
     }
   }
 

@@ -18,7 +18,8 @@ record TypedHandler(
     @Nullable Method validator,
     Arguments arguments,
     ReturnValue returned,
-    int edition)
+    int edition,
+    boolean isBridged)
     implements AnnotatedClasses.PlainHandler {
 
   static TypedHandler of(Class<?> type, HandlerMethod handler) {
@@ -31,11 +32,12 @@ record TypedHandler(
         validator == null ? null : WorkflowClass.method(type, validator),
         new Arguments(type, method),
         ReturnValue.of(type, method),
-        editionOf(type));
+        editionOf(type),
+        handler.isBridged());
   }
 
   TypedHandler returning(ReturnValue result) {
-    return new TypedHandler(kind, name, method, validator, arguments, result, edition);
+    return new TypedHandler(kind, name, method, validator, arguments, result, edition, isBridged);
   }
 
   /** Returns the edition of a workflow class or interface. */

@@ -133,6 +133,7 @@ final class WorkflowClass {
     for (Class<?> each = workflowClass; each != null; each = each.getSuperclass()) {
       for (Method method : each.getDeclaredMethods()) {
         if (method.getName().equals(target.name())
+            && each.getName().equals(target.owner().replace('/', '.'))
             && descriptor(method).equals(target.descriptor())) {
           return method;
         }

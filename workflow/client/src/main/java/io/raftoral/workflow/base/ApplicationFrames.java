@@ -20,9 +20,9 @@ public final class ApplicationFrames {
   public static final String TRACED_TWIN = "$_Woven";
 
   /** Matches either suffix, after the number that a class's further twins have. */
-private static final Pattern SUFFIXES = Pattern.compile("(\\$_\\d+)?\\$[$_]Woven");
+  private static final Pattern SUFFIXES = Pattern.compile("(\\$_\\d+)?\\$[$_]Woven");
 
-/** Matches the classes of Raftoral, its simulator and the JDK. */
+  /** Matches the classes of Raftoral, its simulator and the JDK. */
   private static final Pattern LIBRARY =
       Pattern.compile(
           "io\\.raftoral\\.workflow\\.([A-Z]|(engine\\.[a-z]+|annotated|weave|base|payload|wire|client)\\.).*"

@@ -1,11 +1,9 @@
 package io.raftoral.workflow.payload;
 
-import java.util.stream.Stream;
-import java.lang.reflect.Modifier;
-import java.lang.reflect.Method;
-import java.util.function.Function;
 import java.lang.reflect.Array;
 import java.lang.reflect.GenericArrayType;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
@@ -14,7 +12,9 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,44 +56,61 @@ public final class Generics {
    * @param type as it is declared in a supertype of {@code in}, or in the class itself
    */
   public static Type resolve(Class<?> in, Type type) {
-return resolve(in, type, variable -> Object.class);
-}
+    return resolve(in, type, variable -> Object.class);
+  }
 
-/** Like {@link #resolve(Class, Type)}, with replacements for the variables that remain. */
-public static Type resolve(Class<?> in, Type type, Function<TypeVariable<?>, Type> unbound) {
+  /** Like {@link #resolve(Class, Type)}, with replacements for the variables that remain. */
+  public static Type resolve(Class<?> in, Type type, Function<TypeVariable<?>, Type> unbound) {
     if (type instanceof Class<?>) {
       return type;
     }
     Map<TypeVariable<?>, Type> bindings = new HashMap<>();
     bind(in, bindings);
     return substitute(each -> substitute(unbound, bindings.getOrDefault(each, each)), type);
-}
+  }
 
-/** Returns the method that a compiler-generated bridge calls, or any other method unchanged. */
-public static Method bridged(Method method) {
-  if (!method.isBridge()) { return method; }
-  Class<?> in = method.getDeclaringClass();
-  List<Method> overloads = methods(in)
-      .filter(each -> each.getName().equals(method.getName()) && !each.isBridge() && !Modifier.isPrivate(each.getModifiers())).toList();
-  Function<Method, List<Type>> parameters = each -> Arrays.stream(each.getGenericParameterTypes()).map(type -> resolve(in, type)).toList();
-  return overloads.stream()
-      .filter(each -> Arrays.equals(each.getParameterTypes(), method.getParameterTypes()))
-      .map(parameters)
-      .flatMap(declared -> overloads.stream().filter(each -> parameters.apply(each).equals(declared)))
-      .findFirst().orElse(method);
-}
+  /** Returns the method that a compiler-generated bridge calls, or any other method unchanged. */
+  public static Method bridged(Method method) {
+    if (!method.isBridge()) {
+      return method;
+    }
+    Class<?> in = method.getDeclaringClass();
+    List<Method> overloads =
+        methods(in)
+            .filter(
+                each ->
+                    each.getName().equals(method.getName())
+                        && !each.isBridge()
+                        && !Modifier.isPrivate(each.getModifiers()))
+            .toList();
+    Function<Method, List<Type>> parameters =
+        each ->
+            Arrays.stream(each.getGenericParameterTypes()).map(type -> resolve(in, type)).toList();
+    return overloads.stream()
+        .filter(each -> Arrays.equals(each.getParameterTypes(), method.getParameterTypes()))
+        .map(parameters)
+        .flatMap(
+            declared -> overloads.stream().filter(each -> parameters.apply(each).equals(declared)))
+        .findFirst()
+        .orElse(method);
+  }
 
-private static Stream<Method> methods(Class<?> type) {
-  return Stream.concat(Arrays.stream(type.getDeclaredMethods()),
-     Stream.concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces())).flatMap(Generics::methods));
-}
+  private static Stream<Method> methods(Class<?> type) {
+    return Stream.concat(
+        Arrays.stream(type.getDeclaredMethods()),
+        Stream.concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces()))
+            .flatMap(Generics::methods));
+  }
 
   /** Adds the type arguments of a type and of its supertypes. */
   private static void bind(@Nullable Type type, Map<TypeVariable<?>, Type> bindings) {
     if (type instanceof ParameterizedType generic) {
       TypeVariable<?>[] variables = ((Class<?>) generic.getRawType()).getTypeParameters();
       for (int i = 0; i < variables.length; i++) {
-        bindings.put(variables[i], substitute(each -> bindings.getOrDefault(each, each), generic.getActualTypeArguments()[i]));
+        bindings.put(
+            variables[i],
+            substitute(
+                each -> bindings.getOrDefault(each, each), generic.getActualTypeArguments()[i]));
       }
       bind(generic.getRawType(), bindings);
     } else if (type instanceof Class<?> plain) {

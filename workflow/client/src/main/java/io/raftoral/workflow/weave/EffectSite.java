@@ -44,9 +44,9 @@ final class EffectSite {
   private final boolean mayWrite;
   private final String name;
   private final String effectLabel;
-  
-/** The method as the source code declares it, if {@link #method} is a bridge. */
-private final Method declaration;
+
+  /** The method as the source code declares it, if {@link #method} is a bridge. */
+  private final Method declaration;
 
   private final MethodHandle body;
   private final @Nullable MethodHandle noOp;
@@ -319,7 +319,9 @@ private final Method declaration;
             effectLabel + ": retry attempts must be at least 1, but are " + declared.attempts());
       }
       if (!declared.thenWait()) {
-        return RetryPolicy.NONE.notOn(List.of(declared.notOn())).notExecutedOn(List.of(declared.notExecutedOn()));
+        return RetryPolicy.NONE
+            .notOn(List.of(declared.notOn()))
+            .notExecutedOn(List.of(declared.notExecutedOn()));
       }
     }
     Duration backoff = parseDuration("retry backoff", declared.backoff());
@@ -379,16 +381,18 @@ private final Method declaration;
   }
 
   private Type resultType(WorkflowContext context, Object[] arguments) {
-if (has(context, RunFeature.GENERIC_RESULTS)) { return ResultTypes.of(declaration, arguments); }
-Type type = method.getGenericReturnType();
-return hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
-}
+    if (has(context, RunFeature.GENERIC_RESULTS)) {
+      return ResultTypes.of(declaration, arguments);
+    }
+    Type type = method.getGenericReturnType();
+    return hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
+  }
 
-private static boolean has(WorkflowContext context, RunFeature feature) {
-return context instanceof RunOfFormat run && run.has(feature);
-}
+  private static boolean has(WorkflowContext context, RunFeature feature) {
+    return context instanceof RunOfFormat run && run.has(feature);
+  }
 
-private Rebuilder exceptionsOf(WorkflowContext context) {
+  private Rebuilder exceptionsOf(WorkflowContext context) {
     return context instanceof RunOfFormat run
         ? exceptions.forRun(
             run.has(RunFeature.LOSSLESS_VALUES), run.has(RunFeature.REBUILT_CLOSED_FIELDS))
@@ -478,7 +482,12 @@ private Rebuilder exceptionsOf(WorkflowContext context) {
         context
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(context, arguments))
             .withDelivery(delivery)
-            .withRetry(retry.maxAttempts() > 1 || thenWait || has(context, RunFeature.SINGLE_ATTEMPT_REJECTIONS) ? retry : retry.notExecutedOn(List.of()));
+            .withRetry(
+                retry.maxAttempts() > 1
+                        || thenWait
+                        || has(context, RunFeature.SINGLE_ATTEMPT_REJECTIONS)
+                    ? retry
+                    : retry.notExecutedOn(List.of()));
     ArgumentFingerprints.Site fingerprintSite = parameters;
     if (fingerprintSite != null
         && effect instanceof ArgumentFingerprints.Recorder<@Nullable Object> recorder) {

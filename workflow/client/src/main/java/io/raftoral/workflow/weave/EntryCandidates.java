@@ -12,6 +12,7 @@ import java.util.Set;
 
 /** Selects the entry method of a workflow class, from either its class file or reflection. */
 public final class EntryCandidates {
+  private static final int BRIDGE = 0x40;
   private static final int SYNTHETIC = 0x1000;
   private static final Set<String> OBJECT_METHODS =
       Set.of(
@@ -23,6 +24,8 @@ public final class EntryCandidates {
   private final Set<String> seen = new HashSet<>();
   private final Map<String, Method> publicMethods = new LinkedHashMap<>();
   private final Map<String, Method> nonPublicMethods = new LinkedHashMap<>();
+  private final Set<String> bridges = new HashSet<>();
+  private final Map<String, Method> bridgedMethods = new LinkedHashMap<>();
   private final Set<String> tools = new HashSet<>();
   private final Set<String> fields = new HashSet<>();
 
@@ -37,8 +40,11 @@ public final class EntryCandidates {
    */
   public void add(Method method, int flags, boolean hasRole) {
     String signature = method.name() + method.descriptor();
-    if (!seen.add(signature)
-        || hasRole
+    boolean isHidden = !seen.add(signature);
+    if (!isHidden && !hasRole && (flags & BRIDGE) != 0) {
+      bridges.add(signature);
+    }
+    if (hasRole
         || (flags & (SYNTHETIC | Modifier.STATIC | Modifier.PRIVATE)) != 0
         || method.name().startsWith("<")
         || method.name().startsWith("raftoral$")
@@ -46,7 +52,11 @@ public final class EntryCandidates {
         || OBJECT_METHODS.contains(signature)) {
       return;
     }
-    (Modifier.isPublic(flags) ? publicMethods : nonPublicMethods).put(signature, method);
+    if (!isHidden) {
+      (Modifier.isPublic(flags) ? publicMethods : nonPublicMethods).put(signature, method);
+    } else if (bridges.remove(signature) && Modifier.isPublic(flags)) {
+      bridgedMethods.put(signature, method);
+    }
   }
 
   /**
@@ -79,6 +89,14 @@ public final class EntryCandidates {
    * @param edition in edition 1, a lone public accessor takes precedence over non-public methods
    */
   public List<Method> left(boolean inKotlin, int edition) {
+    List<Method> left = left(publicMethods, inKotlin, edition);
+    // Released programs rely on the methods of a package-private superclass not competing.
+    Map<String, Method> all = new LinkedHashMap<>(publicMethods);
+    all.putAll(bridgedMethods);
+    return left.size() == 1 ? left : left(all, inKotlin, edition);
+  }
+
+  private List<Method> left(Map<String, Method> publicMethods, boolean inKotlin, int edition) {
     boolean onlyAccessorsArePublic =
         edition == 2
             && !nonPublicMethods.isEmpty()

@@ -8,9 +8,15 @@ import org.jspecify.annotations.Nullable;
  * @param kind its annotation
  * @param name the name that clients use
  * @param validator an update's validator, or null
+ * @param isBridged whether a public class inherits it from a package-private one. Releases before
+ *     0.8.0 ignored such a handler, so it must neither fail a registration nor choose a scheduler
  */
 public record HandlerMethod(
-    Kind kind, String name, WorkflowShape.Method method, WorkflowShape.@Nullable Method validator) {
+    Kind kind,
+    String name,
+    WorkflowShape.Method method,
+    WorkflowShape.@Nullable Method validator,
+    boolean isBridged) {
   /** The handler annotations. */
   public enum Kind {
     /** Takes a value and returns nothing. */

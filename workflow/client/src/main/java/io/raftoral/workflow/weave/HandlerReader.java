@@ -6,6 +6,8 @@ import io.raftoral.workflow.weave.HandlerMethod.Kind;
 import java.lang.classfile.Annotation;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,23 +33,53 @@ final class HandlerReader {
 
   List<HandlerMethod> read() {
     Set<String> overridden = new HashSet<>();
+    Set<String> bridged = new HashSet<>();
     Map<String, String> names = new HashMap<>();
+    List<MethodModel> inherited = new ArrayList<>();
     for (ClassModel owner : lineage) {
       for (MethodModel method : owner.methods()) {
-        // Skip compiler-generated bridge methods, which repeat their target's annotations. They
-        // still mark the generic method of the superclass as overridden.
-        if (overridden.add(method.methodName().stringValue() + method.methodType().stringValue())
-            && !method.flags().has(AccessFlag.BRIDGE)) {
-          for (Kind kind : Kind.values()) {
-            Annotation annotation = Annotated.find(method, kind.annotation());
-            if (annotation != null) {
-              read(owner, method, kind, annotation, names);
-            }
+        String signature = method.methodName().stringValue() + method.methodType().stringValue();
+        // Bridge methods repeat their target's annotations. Unless a bridge only makes a method
+        // public, it marks the generic method of the superclass as overridden.
+        if (method.flags().has(AccessFlag.BRIDGE)) {
+          (callsSuper(method) ? bridged : overridden).add(signature);
+        } else if (overridden.add(signature)) {
+          if (bridged.contains(signature)) {
+            inherited.add(method);
+          } else {
+            read(method, names, false);
           }
         }
       }
     }
+    for (MethodModel method : inherited) {
+      List<String> errors = new ArrayList<>();
+      HandlerReader reader = new HandlerReader(lineage, (_, _, message) -> errors.add(message));
+      reader.read(method, names, true);
+      if (errors.isEmpty()) {
+        handlers.addAll(reader.handlers);
+      }
+    }
     return handlers;
+  }
+
+  private static boolean callsSuper(MethodModel bridge) {
+    return bridge.code().stream()
+        .flatMap(code -> code.elementStream())
+        .anyMatch(
+            each ->
+                each instanceof InvokeInstruction call
+                    && call.opcode() == Opcode.INVOKESPECIAL
+                    && call.type().equals(bridge.methodType()));
+  }
+
+  private void read(MethodModel method, Map<String, String> names, boolean isBridged) {
+    for (Kind kind : Kind.values()) {
+      Annotation annotation = Annotated.find(method, kind.annotation());
+      if (annotation != null) {
+        read(method.parent().orElseThrow(), method, kind, annotation, names, isBridged);
+      }
+    }
   }
 
   private void read(
@@ -55,7 +87,8 @@ final class HandlerReader {
       MethodModel method,
       Kind kind,
       Annotation annotation,
-      Map<String, String> names) {
+      Map<String, String> names,
+      boolean isBridged) {
     String handlerLabel =
         "@"
             + kind.annotation()
@@ -98,7 +131,8 @@ final class HandlerReader {
             kind,
             name,
             reference(owner, method),
-            validator.isEmpty() ? null : validator(owner, method, handlerLabel, validator)));
+            validator.isEmpty() ? null : validator(owner, method, handlerLabel, validator),
+            isBridged));
   }
 
   private WorkflowShape.@Nullable Method validator(

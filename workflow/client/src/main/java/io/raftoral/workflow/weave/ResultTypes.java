@@ -21,9 +21,13 @@ public final class ResultTypes {
       new ClassValue<>() {
         @Override
         protected Class<?> computeValue(Class<?> type) {
-          boolean isUntyped = Stream.of(String.class, Integer.class, ArrayList.class, LinkedHashMap.class).anyMatch(type::isAssignableFrom);
+          boolean isUntyped =
+              Stream.of(String.class, Integer.class, ArrayList.class, LinkedHashMap.class)
+                  .anyMatch(type::isAssignableFrom);
           Class<?> boxed = MethodType.methodType(type).wrap().returnType();
-          return isUntyped || !Payloads.of(Format.EIGHTH).roundTrip(boxed).isEmpty() ? Object.class : boxed;
+          return isUntyped || !Payloads.of(Format.EIGHTH).roundTrip(boxed).isEmpty()
+              ? Object.class
+              : boxed;
         }
       };
 
@@ -47,9 +51,13 @@ public final class ResultTypes {
   public static Set<String> unboundVariables(Method method, Class<?> receiver) {
     Method effect = Generics.bridged(method);
     Set<String> names = new TreeSet<>();
-    Generics.resolve(receiver, effect.getGenericReturnType(),
+    Generics.resolve(
+        receiver,
+        effect.getGenericReturnType(),
         variable -> {
-          if (classParameter(effect, variable) < 0) { names.add(variable.getName()); }
+          if (classParameter(effect, variable) < 0) {
+            names.add(variable.getName());
+          }
           return variable;
         });
     return names;
@@ -59,8 +67,11 @@ public final class ResultTypes {
   private static int classParameter(Method effect, TypeVariable<?> variable) {
     Type[] parameters = effect.getGenericParameterTypes();
     for (int i = 0; i < parameters.length; i++) {
-      if (parameters[i] instanceof ParameterizedType generic && generic.getRawType() == Class.class
-          && generic.getActualTypeArguments()[0].equals(variable)) { return i; }
+      if (parameters[i] instanceof ParameterizedType generic
+          && generic.getRawType() == Class.class
+          && generic.getActualTypeArguments()[0].equals(variable)) {
+        return i;
+      }
     }
     return -1;
   }

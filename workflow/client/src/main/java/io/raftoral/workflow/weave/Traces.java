@@ -21,8 +21,7 @@ final class Traces {
     for (int i = 0; i < trace.length; i++) {
       StackTraceElement frame = trace[i];
       if (ApplicationFrames.isTwin(frame.getClassName())) {
-        String name =
-            ApplicationFrames.withOriginalNames(frame.getClassName());
+        String name = ApplicationFrames.withOriginalNames(frame.getClassName());
         trace[i] =
             new StackTraceElement(
                 frame.getClassLoaderName(),

@@ -1,9 +1,5 @@
 package io.raftoral.workflow.weave;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.HashSet;
-import java.util.Set;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.Debugger;
@@ -16,6 +12,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -47,10 +45,10 @@ public final class Twin {
   private static final class TwinHolder {
     private volatile Class<?> twin = Void.class;
 
-/** The renaming with which {@link #twin} was built. */
-private Map<String, String> names = Map.of();
+    /** The renaming with which {@link #twin} was built. */
+    private Map<String, String> names = Map.of();
 
-private int copies = 1;
+    private int copies = 1;
 
     /** The result of {@link #of}. */
     private volatile Class<?> registered = Void.class;
@@ -61,8 +59,8 @@ private int copies = 1;
   private final Map<String, String> names = new LinkedHashMap<>();
   private final Class<?> type;
 
-/** The classes whose twins another workflow class has already defined. */
-private final Map<String, Class<?>> reused = new HashMap<>();
+  /** The classes whose twins another workflow class has already defined. */
+  private final Map<String, Class<?>> reused = new HashMap<>();
 
   private Twin(Class<?> type) {
     this.type = type;
@@ -139,11 +137,17 @@ private final Map<String, Class<?>> reused = new HashMap<>();
       Class<?> result = type;
       for (String original : superclassesFirst()) {
         Class<?> loaded = load(original);
-TwinHolder holder = TWINS.get(loaded);
-Class<?> twin = reused.containsKey(original) ? holder.twin : define(loaded, built.getOrDefault(original, new byte[0]));
-if (holder.twin == Void.class) { holder.twin = twin; holder.names = names; }
-result = loaded == type ? twin : result;
-}
+        TwinHolder holder = TWINS.get(loaded);
+        Class<?> twin =
+            reused.containsKey(original)
+                ? holder.twin
+                : define(loaded, built.getOrDefault(original, new byte[0]));
+        if (holder.twin == Void.class) {
+          holder.twin = twin;
+          holder.names = names;
+        }
+        result = loaded == type ? twin : result;
+      }
       return result;
     } catch (UnweavableException e) {
       throw new ConfigurationException(
@@ -160,30 +164,44 @@ result = loaded == type ? twin : result;
   }
 
   private Class<?> load(String name) throws ClassNotFoundException {
-return Class.forName(ClassIndex.shown(name), false, type.getClassLoader());
-}
+    return Class.forName(ClassIndex.shown(name), false, type.getClassLoader());
+  }
 
-/** Reuses existing twins, unless one of them expects other classes than this group passes. */
-private void chooseNames() throws ClassNotFoundException {
-for (String each : WeavingGroup.of(index, type.getName().replace('.', '/'))) {
-  names.put(each, each + suffix(each));
-  if (TWINS.get(load(each)).twin != Void.class) { reused.put(each, load(each)); }
-}
-// Journals contain the names of exceptions, which must not depend on the order of registration.
-if (reused.entrySet().stream().anyMatch(each -> isIncompatible(each.getKey(), TWINS.get(each.getValue())))
-    && reused.values().stream().noneMatch(Throwable.class::isAssignableFrom)) {
-  reused.forEach((name, loaded) -> names.put(name, name + "$_" + ++TWINS.get(loaded).copies + suffix(name)));
-  reused.clear();
-}
-}
+  /** Reuses existing twins, unless one of them expects other classes than this group passes. */
+  private void chooseNames() throws ClassNotFoundException {
+    for (String each : WeavingGroup.of(index, type.getName().replace('.', '/'))) {
+      names.put(each, each + suffix(each));
+      if (TWINS.get(load(each)).twin != Void.class) {
+        reused.put(each, load(each));
+      }
+    }
+    // Journals contain the names of exceptions, which must not depend on the order of registration.
+    if (reused.entrySet().stream()
+            .anyMatch(each -> isIncompatible(each.getKey(), TWINS.get(each.getValue())))
+        && reused.values().stream().noneMatch(Throwable.class::isAssignableFrom)) {
+      reused.forEach(
+          (name, loaded) ->
+              names.put(name, name + "$_" + ++TWINS.get(loaded).copies + suffix(name)));
+      reused.clear();
+    }
+  }
 
-private boolean isIncompatible(String original, TwinHolder existing) {
-ClassModel model = WeavingGroup.model(index, original);
-String descriptors = Stream.concat(model.methods().stream().map(each -> each.methodType()), model.fields().stream().map(each -> each.fieldType())).collect(Collectors.joining());
-return names.entrySet().stream().anyMatch(each -> existing.names.containsKey(each.getKey()) ? !each.getValue().equals(existing.names.get(each.getKey())) : descriptors.contains("L" + each.getKey() + ";"));
-}
+  private boolean isIncompatible(String original, TwinHolder existing) {
+    ClassModel model = WeavingGroup.model(index, original);
+    String descriptors =
+        Stream.concat(
+                model.methods().stream().map(each -> each.methodType()),
+                model.fields().stream().map(each -> each.fieldType()))
+            .collect(Collectors.joining());
+    return names.entrySet().stream()
+        .anyMatch(
+            each ->
+                existing.names.containsKey(each.getKey())
+                    ? !each.getValue().equals(existing.names.get(each.getKey()))
+                    : descriptors.contains("L" + each.getKey() + ";"));
+  }
 
-private static Class<?> define(Class<?> original, byte[] twin) {
+  private static Class<?> define(Class<?> original, byte[] twin) {
     try {
       return MethodHandles.privateLookupIn(original, MethodHandles.lookup()).defineClass(twin);
     } catch (IllegalAccessException e) {
@@ -215,12 +233,19 @@ private static Class<?> define(Class<?> original, byte[] twin) {
     ClassIndex all = new ClassIndex(twins.or(files));
     Map<String, byte[]> built = new LinkedHashMap<>();
     // A loaded nest host accepts no further members.
-List<String> newTwins = originals.keySet().stream().filter(twin -> !reused.containsKey(originals.get(twin))).toList();
-newTwins.forEach(twin -> built.put(ApplicationFrames.withOriginalNames(twin), build(all, originals, twin, newTwins)));
+    List<String> newTwins =
+        originals.keySet().stream()
+            .filter(twin -> !reused.containsKey(originals.get(twin)))
+            .toList();
+    newTwins.forEach(
+        twin ->
+            built.put(
+                ApplicationFrames.withOriginalNames(twin), build(all, originals, twin, newTwins)));
     return built;
   }
 
-  private static byte[] build(ClassIndex all, Map<String, String> originals, String twin, List<String> newTwins) {
+  private static byte[] build(
+      ClassIndex all, Map<String, String> originals, String twin, List<String> newTwins) {
     ClassModel model = java.util.Objects.requireNonNull(all.find(twin));
     ClassWeaver weaver = new ClassWeaver(all);
     // Bridges hide calls of private methods, so they come second.

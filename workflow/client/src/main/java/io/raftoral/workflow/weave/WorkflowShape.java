@@ -25,6 +25,11 @@ public record WorkflowShape(
     problems = List.copyOf(problems);
   }
 
+  /** Returns the handlers that are not {@linkplain HandlerMethod#isBridged bridged}. */
+  public List<HandlerMethod> unbridgedHandlers() {
+    return handlers.stream().filter(each -> !each.isBridged()).toList();
+  }
+
   /**
    * A method.
    *

@@ -232,6 +232,7 @@ final class CompilationLint implements TaskListener {
     }
     Scan.Result scanned = Scan.of(index, model, Application.of(name, classes::isOwn), rules);
     StateLint state = StateLint.of(index, model, Application.of(name, classes::isOwn));
+    state.addNotes(scanned.notes());
     isRefused |= advise(state, diagnostics, reported);
     for (Finding finding : state.withoutSafeSharing(scanned.findings())) {
       isRefused |= report(finding, finding.message(), diagnostics, reported);

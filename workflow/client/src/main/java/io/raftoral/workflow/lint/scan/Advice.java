@@ -19,6 +19,9 @@ final class Advice {
   /** Marks a call of a service's side effect that the weaver does not rewrite. */
   static final String UNWOVEN_CALLER = ", called from outside the workflow class,";
 
+  /** Marks code that uses an original class instead of its woven copy. Never an error. */
+  static final String IN_ORIGINAL = ", in code that is not woven,";
+
   /** Marks a call through a type that lacks the annotation of its subtype or supertype. */
   static final String NOT_ON_DECLARED_TYPE = ", whose annotation is not on the declared type,";
 
@@ -43,6 +46,10 @@ final class Advice {
 
   private static final List<SpecificFix> FIXES =
       List.of(
+          fix(
+              Rule.IO,
+              ".*" + IN_ORIGINAL,
+              "move it from the static field or helper class into an instance field or method of the workflow class; if that adds a step, deploy it as a new version"),
           fix(
               Rule.IO,
               ".*" + UNWOVEN,
@@ -149,6 +156,9 @@ final class Advice {
   static String why(Finding finding) {
     if (finding.what().startsWith("@SideEffect ")) {
       return "its annotation has no effect there, so every replica calls it";
+    }
+    if (finding.what().endsWith(IN_ORIGINAL)) {
+      return "a run's object belongs to a woven copy of its class, so the call throws ClassCastException";
     }
     if (finding.what().contains(OF_BEANS)) {
       return "workflow objects are not beans, so the annotation has no effect";

@@ -139,6 +139,11 @@ final class CallScan {
     if (isEffect) {
       if (callee != null
           && scan.isEffect(callee)
+          && scan.effectVisibility().bypassesCopy(visit, callee)) {
+        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.IN_ORIGINAL, line, true);
+      }
+      if (callee != null
+          && scan.isEffect(callee)
           && !scan.effectVisibility().weavesCalls()
           && !scan.effectVisibility().isWoven(callee)) {
         visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN, line, true);
@@ -213,7 +218,8 @@ final class CallScan {
         Suppressions.forCallees(callee, visit.allowed()),
         each,
         level,
-        visit.isWarnOnly() || isWarnOnly);
+        visit.isWarnOnly() || isWarnOnly,
+        scan.effectVisibility().callsOriginal(visit, callee));
   }
 
   private @Nullable Outcome follow(

@@ -5,6 +5,7 @@ import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
+import io.raftoral.workflow.lint.scan.Value.Known;
 import io.raftoral.workflow.weave.ServiceCalls;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WeavingGroup;
@@ -99,6 +100,36 @@ final class EffectVisibility {
           || call.opcode() == Opcode.INVOKESPECIAL) {
         visit.report(Rule.IO, what + Advice.UNWOVEN_CALLER, line, true);
       }
+    }
+  }
+
+  /** Whether registration makes a woven copy of a method's class. */
+  boolean isCopied(Declared method) {
+    return isWoven(method)
+        && !WeavingGroup.isWoven(method.owner())
+        && !ServiceCalls.isRewritten(method.owner());
+  }
+
+  private boolean isUnwoven(Visit visit) {
+    return visit.isOriginal() || !isWoven(visit.in());
+  }
+
+  /** Whether a call reaches the original of a copied method. Only copies refer to other copies. */
+  boolean callsOriginal(Visit caller, Declared callee) {
+    return ClassIndex.isStatic(callee.method()) && isUnwoven(caller) && isCopied(callee);
+  }
+
+  /** Whether a side effect would be a step only if a woven copy made the call. */
+  boolean bypassesCopy(Visit caller, Declared effect) {
+    return callsOriginal(caller, effect) || weavesCalls && caller.isOriginal() && !isWoven(effect);
+  }
+
+  /** Reports a function that expects an instance of the original workflow class. */
+  void checkFunction(Visit declaration, Known.Lambda function, int line) {
+    ClassModel model = function.parameters().contains(workflow) ? index.find(workflow) : null;
+    if (model != null && !WeavingGroup.isWoven(model) && isUnwoven(declaration)) {
+      declaration.report(
+          Rule.IO, "a function that takes the workflow object" + Advice.IN_ORIGINAL, line, true);
     }
   }
 

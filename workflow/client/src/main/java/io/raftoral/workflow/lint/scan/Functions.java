@@ -36,7 +36,12 @@ final class Functions {
 
   /** A function's declaration. {@code inInitializer} means that it is outside workflow code. */
   private record Declaration(
-      Known.Lambda function, Declared in, Declared around, int line, boolean inInitializer) {}
+      Known.Lambda function,
+      Declared in,
+      Declared around,
+      int line,
+      boolean inInitializer,
+      boolean isOriginal) {}
 
   Functions(Scan scan) {
     this.scan = scan;
@@ -55,7 +60,8 @@ final class Functions {
     boolean inInitializer = visit.inInitializer() && (before == null || before.inInitializer);
     declarations.put(
         function.site(),
-        new Declaration(function, visit.in(), visit.around(), line, inInitializer));
+        new Declaration(
+            function, visit.in(), visit.around(), line, inInitializer, visit.isOriginal()));
   }
 
   /** Records that a function is passed to code that cannot be analyzed. */
@@ -117,7 +123,9 @@ final class Functions {
             from.allowed(),
             each,
             from.level(),
-            from.isWarnOnly() || declaration.inInitializer);
+            from.isWarnOnly() || declaration.inInitializer,
+            declaration.isOriginal);
+    scan.effectVisibility().checkFunction(declarationVisit, function, declaration.line);
     Frame frame = new Frame();
     Map<Integer, Integer> indexes = new LinkedHashMap<>();
     List<Value> operands = new ArrayList<>();

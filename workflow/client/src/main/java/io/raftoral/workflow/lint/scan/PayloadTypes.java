@@ -44,7 +44,7 @@ public final class PayloadTypes {
     PayloadTypes types = new PayloadTypes(index);
     WorkflowShape shape = ShapeReader.read(index, workflow);
     types.method(workflow, shape.entry());
-    for (HandlerMethod each : shape.handlers()) {
+    for (HandlerMethod each : shape.unbridgedHandlers()) {
       types.method(workflow, each.method());
     }
     for (ClassModel each : index.lineage(workflow)) {

@@ -84,6 +84,10 @@ public final class Scan {
   private final Catches catches;
   private final Map<String, List<CodeElement>> codes = new HashMap<>();
   private final Set<String> instantiated = new LinkedHashSet<>();
+
+  /** The subclasses of the sealed types that the code calls. Decoding may create any of them. */
+  private final Set<String> permitted = new LinkedHashSet<>();
+
   private final Map<String, List<Declared>> overriding = new HashMap<>();
   private final Map<String, Boolean> effects = new HashMap<>();
   private final Map<String, Optional<KnownCalls.Broken>> violationsByCall = new HashMap<>();
@@ -106,7 +110,8 @@ public final class Scan {
       boolean inInitializer,
       Set<String> allowed,
       @Nullable Nondeterminism each,
-      @Nullable String level) {}
+      @Nullable String level,
+      boolean isOriginal) {}
 
   private Scan(
       ClassIndex index, String workflow, Predicate<String> isApplication, KnownCalls calls) {
@@ -135,8 +140,9 @@ public final class Scan {
    *
    * @param findings nondeterministic code
    * @param catches caught exceptions that cannot be rebuilt
+   * @param notes findings that are never errors, because released programs may have them
    */
-  public record Result(List<Finding> findings, List<Misuse> catches) {}
+  public record Result(List<Finding> findings, List<Misuse> catches, List<Finding> notes) {}
 
   /**
    * Scans a workflow class.
@@ -149,11 +155,12 @@ public final class Scan {
     WorkflowShape shape = ShapeReader.read(index, workflow);
     List<Declared> entries = scan.constructors(workflow);
     scan.enter(entries, shape.entry());
+    List<Declared> bridged = new ArrayList<>();
     for (HandlerMethod each : shape.handlers()) {
       // Queries run on one node and record nothing, so they may be nondeterministic.
       if (each.kind() != HandlerMethod.Kind.QUERY) {
-        scan.enter(entries, each.method());
-        scan.enter(entries, each.validator());
+        scan.enter(each.isBridged() ? bridged : entries, each.method());
+        scan.enter(each.isBridged() ? bridged : entries, each.validator());
       }
     }
     // LLM tools and the key methods of side effects are workflow code too.
@@ -171,10 +178,22 @@ public final class Scan {
       }
     }
     scan.instantiated.add(ClassIndex.name(workflow));
-    scan.scanToFixedPoint(
-        entries.stream().map(each -> new EntryPoint(each, scan.arguments(each), false)).toList());
+    scan.scanToFixedPoint(scan.entryPoints(entries));
     BeanAnnotations.check(scan, workflow);
-    return new Result(scan.sorted(), scan.catches.found());
+    List<Finding> enforced =
+        scan.sorted().stream().filter(each -> !each.what().endsWith(Advice.IN_ORIGINAL)).toList();
+    List<Misuse> catches = List.copyOf(scan.catches.found());
+    if (!bridged.isEmpty() || !scan.instantiated.containsAll(scan.permitted)) {
+      entries.addAll(bridged);
+      scan.permitted.forEach(scan::instantiate);
+      scan.scanToFixedPoint(scan.entryPoints(entries));
+    }
+    enforced.forEach(each -> scan.findings.remove(each.place()));
+    return new Result(enforced, catches, scan.sorted());
+  }
+
+  private List<EntryPoint> entryPoints(List<Declared> methods) {
+    return methods.stream().map(each -> new EntryPoint(each, arguments(each), false)).toList();
   }
 
   /**
@@ -241,8 +260,7 @@ public final class Scan {
         }
       }
     }
-    return scan.run(
-        entries.stream().map(each -> new EntryPoint(each, scan.arguments(each), false)).toList());
+    return scan.run(scan.entryPoints(entries));
   }
 
   private void enter(List<Declared> entries, WorkflowShape.@Nullable Method method) {
@@ -452,6 +470,7 @@ public final class Scan {
         || found.method().flags().has(AccessFlag.FINAL)) {
       return all;
     }
+    addPermitted(call.owner());
     for (String each : instantiated) {
       if (!each.equals(call.owner()) && index.isSubtype(each, call.owner())) {
         Declared other = index.resolve(each, call.name(), call.descriptor());
@@ -463,6 +482,16 @@ public final class Scan {
       }
     }
     return all;
+  }
+
+  private void addPermitted(String type) {
+    Optional.ofNullable(isApplication(type) ? index.find(type) : null)
+        .flatMap(model -> model.findAttribute(Attributes.permittedSubclasses()))
+        .stream()
+        .flatMap(all -> all.permittedSubclasses().stream())
+        .map(each -> each.asInternalName())
+        .filter(permitted::add)
+        .forEach(this::addPermitted);
   }
 
   /** Scans a method, unless it has been scanned with the same arguments. */
@@ -478,7 +507,8 @@ public final class Scan {
             visit.inInitializer(),
             visit.allowed(),
             visit.each(),
-            visit.level());
+            visit.level(),
+            visit.isOriginal());
     Outcome outcome = outcomes.get(key);
     if (outcome == null) {
       boolean hasFunctions = simplifiedArguments.stream().anyMatch(each -> each.lambda() != null);
@@ -539,7 +569,19 @@ public final class Scan {
       if (method.methodName().equalsString(isStatic ? "<clinit>" : "<init>")
           && method.code().isPresent()) {
         Declared found = new Declared(type, method);
-        visit(new Visit(this, found, found, from, true, Set.of(), null, null, false), List.of());
+        visit(
+            new Visit(
+                this,
+                found,
+                found,
+                from,
+                true,
+                Set.of(),
+                null,
+                null,
+                false,
+                isStatic && effectVisibility.isCopied(found)),
+            List.of());
       }
     }
   }

@@ -143,6 +143,14 @@ public final class StateLint {
         .toList();
   }
 
+  /** Adds findings that are never errors to the {@link #advisories}. */
+  public void addNotes(List<Finding> notes) {
+    for (Finding each : withoutSafeSharing(notes)) {
+      found.add(
+          new Advisory(each.rule(), Enforcement.NEVER, each.owner(), each.line(), each.message()));
+    }
+  }
+
   /** Returns the findings that are not suppressed. */
   public List<Advisory> advisories() {
     checkState();

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param level the log level check that guards the call, or null
  * @param isWarnOnly whether findings are at most warnings at registration, because release 0.1.0
  *     did not reach this code
+ * @param isOriginal whether the code executes in its original class, although that has a woven copy
  */
 record Visit(
     Scan scan,
@@ -31,7 +32,8 @@ record Visit(
     Set<String> allowed,
     @Nullable Nondeterminism each,
     @Nullable String level,
-    boolean isWarnOnly) {
+    boolean isWarnOnly,
+    boolean isOriginal) {
 
   /** The maximum number of callers in a message. */
   private static final int SHOWN_CALLERS = 4;
@@ -46,6 +48,7 @@ record Visit(
         Suppressions.forCallees(in, Set.of()),
         null,
         null,
+        false,
         false);
   }
 

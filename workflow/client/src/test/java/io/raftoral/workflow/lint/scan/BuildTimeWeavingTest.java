@@ -3,6 +3,7 @@ package io.raftoral.workflow.lint.scan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.scan.Programs.Program;
@@ -56,6 +57,31 @@ class BuildTimeWeavingTest {
       assertThat(type.name()).isEqualTo("Built");
       Object instance = built.getDeclaredConstructor().newInstance();
       assertThat(built.getMethod("run").invoke(instance)).as("outside a run").isEqualTo(2);
+    }
+  }
+
+  @Test
+  void queriesSeeChangesInPlace() throws Exception {
+    String body =
+        """
+        public static class Cart { public int count; }
+        @Replicated Cart cart = new Cart(); @Replicated long n;
+        public void run() { n++; Workflow.await(() -> false); }
+        @Signal void add() { cart.count++; }
+        @Query int count() { return cart.count; }
+        @Query long n() { return n; }
+        """;
+    Programs.assertCompiles(
+        Programs.compile(
+            directory, List.of(new Program("Shop", "", body, 2)), List.of("-proc:none")));
+    WeaveMain.weave(directory);
+
+    try (var loader =
+        new URLClassLoader(new URL[] {directory.toUri().toURL()}, getClass().getClassLoader())) {
+      CodeAnalysis analysis = CodeAnalysis.of(WorkflowType.of(loader.loadClass("Shop")));
+
+      assertThat(analysis.queryNeedsReplay("count")).isTrue();
+      assertThat(analysis.queryNeedsReplay("n")).isFalse();
     }
   }
 

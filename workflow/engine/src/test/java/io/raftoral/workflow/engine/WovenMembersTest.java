@@ -1,0 +1,336 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.ReplicatedList;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.engine.read.QueryTask;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A workflow behaves as its source code reads, whatever the compiler and the weaver generate. Runs
+ * of earlier formats keep their behaviour.
+ */
+class WovenMembersTest {
+  record Receipt(String id) {}
+
+  abstract static class Template<I, T> {
+    abstract T fetch(I id);
+
+    @SideEffect
+    public List<Receipt> list() {
+      return List.of(new Receipt("r"));
+    }
+
+    @SideEffect
+    public T echo(T value) {
+      return value;
+    }
+
+    Object fetchInTemplate(I id) {
+      return fetch(id);
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class Results extends Template<String, Receipt> {
+    @Replicated private String seen = "";
+
+    public String run(String form) {
+      Object result =
+          switch (form) {
+            case "overridden" -> fetchInTemplate("r");
+            case "inherited" -> ((List<?>) list()).getFirst();
+            case "inheritedVariable" -> erased().echo(new Receipt("r"));
+            case "classArgument" -> get(new Receipt("r"), (Class<?>) Receipt.class);
+            case "interfaceArgument" -> get("r", Comparable.class);
+            default -> failure();
+          };
+      seen = result instanceof Map ? "Map" : result.getClass().getSimpleName();
+      Workflow.receive("go", String.class);
+      return seen;
+    }
+
+    @SuppressWarnings("unchecked") // keeps the compiler from casting the result
+    private Template<?, Object> erased() {
+      return (Template<?, Object>) (Template<?, ?>) this;
+    }
+
+    private Object failure() {
+      try {
+        return connect();
+      } catch (Exception e) {
+        return e;
+      }
+    }
+
+    @SideEffect(
+        delivery = Delivery.AT_MOST_ONCE,
+        retry = @Retry(attempts = 1, notExecutedOn = SocketTimeoutException.class))
+    String connect() throws SocketTimeoutException {
+      throw new SocketTimeoutException("connect timed out");
+    }
+
+    @SideEffect(name = "overload")
+    Integer fetch(Integer id) {
+      return id;
+    }
+
+    @Override
+    @SideEffect
+    Receipt fetch(String id) {
+      return new Receipt(id);
+    }
+
+    @SideEffect
+    <R> R get(Object value, Class<R> type) {
+      return type.cast(value);
+    }
+  }
+
+  private static final WorkflowType<?, ?> RESULTS = WorkflowType.of(Results.class);
+
+  @ParameterizedTest
+  @CsvSource({
+    "overridden, Map, Receipt",
+    "inherited, Map, Receipt",
+    "inheritedVariable, Map, Receipt",
+    "classArgument, Map, Receipt",
+    "interfaceArgument, String, String",
+    "notExecuted, OutcomeUnknownException, SocketTimeoutException"
+  })
+  void onlyNewRunsGetTheDeclaredOutcome(String form, String before, String now) {
+    var cluster = new DeployedCluster(OwnersMode.LEADER, Format.SEVENTH, RESULTS);
+    cluster.start("old", "'" + form + "'");
+    cluster.deploy(RESULTS);
+    cluster.start("new", "'" + form + "'");
+
+    assertResult(cluster, "old", before);
+    assertResult(cluster, "new", now);
+  }
+
+  abstract static class Collecting {
+    private String ids = "";
+
+    public String run(List<Receipt> first) {
+      add(first);
+      Workflow.receive("go", String.class);
+      return ids;
+    }
+
+    @Signal
+    public void add(List<Receipt> receipts) {
+      ids += receipts.getFirst().id();
+    }
+
+    @Query
+    public String status() {
+      return ids;
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class InheritedEntry extends Collecting {}
+
+  @DistributedWorkflow(edition = 2)
+  public static class OwnEntry extends Collecting {
+    public String begin(String id) {
+      return run(List.of(new Receipt(id)));
+    }
+  }
+
+  @Test
+  void anEntryMethodIsInheritedFromAPackagePrivateClass() {
+    assertResult(start(InheritedEntry.class, "[{'id':'a'}]"), "w", "a");
+  }
+
+  @Test
+  void newRunsInheritHandlersFromAPackagePrivateClass() {
+    WorkflowType<?, ?> type = WorkflowType.of(OwnEntry.class);
+    var cluster = new DeployedCluster(OwnersMode.LEADER, Format.SEVENTH, type);
+    cluster.start("old", "'a'");
+    cluster.signal("old", "add", "[{'id':'b'}]");
+    cluster.deploy(type);
+    cluster.start("w", "'a'");
+    cluster.signal("w", "add", "[{'id':'b'}]");
+
+    assertResult(cluster, "old", "a");
+    assertResult(cluster, "w", "ab");
+    assertThat(status(cluster)).isEqualTo("\"ab\"");
+  }
+
+  static final class Audit {
+    private Audit() {}
+
+    static String note(First workflow) {
+      return workflow.name();
+    }
+
+    static String note(Second workflow) {
+      return workflow.name();
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class First {
+    public String run() {
+      return Audit.note(this) + Workflow.receive("go", String.class);
+    }
+
+    @SideEffect
+    private String name() {
+      return "First";
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class Second {
+    public String run() {
+      return Audit.note(this) + Workflow.receive("go", String.class);
+    }
+
+    @SideEffect
+    private String name() {
+      return "Second";
+    }
+  }
+
+  abstract static class Top {
+    @Replicated String name = "";
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class Third extends Top {
+    public String run() {
+      return "Third" + Workflow.receive("go", String.class);
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class Fourth extends Top {
+    private class Inner {
+      private void assign() {
+        name = "Fourth";
+      }
+    }
+
+    public String run() {
+      new Inner().assign();
+      return name + Workflow.receive("go", String.class);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {First.class, Second.class, Third.class, Fourth.class})
+  void workflowsShareHelpersAndSuperclasses(Class<?> workflow) {
+    assertResult(start(workflow, "null"), "w", workflow.getSimpleName());
+  }
+
+  abstract static class Counting {
+    @Replicated int count;
+
+    public void run() {
+      count = 2;
+      Workflow.receive("go", String.class);
+    }
+
+    @Query
+    int status() {
+      return count;
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class TimeInConstructor extends Counting {
+    final Instant began = Workflow.now();
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class ListInConstructor extends Counting {
+    private final ReplicatedList<String> items = new ReplicatedList<>("items");
+
+    ListInConstructor() {
+      items.addAll(List.of("a", "b"));
+    }
+
+    @Override
+    @Query
+    int status() {
+      return items.size();
+    }
+  }
+
+  static final class AuditLogger {
+    final List<String> lines = new ArrayList<>();
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class Audited {
+    private final AuditLogger audit = new AuditLogger();
+
+    public void run() {
+      audit.lines.addAll(List.of("a", "b"));
+      Workflow.receive("go", String.class);
+    }
+
+    @Query
+    int status() {
+      return audit.lines.size();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {TimeInConstructor.class, ListInConstructor.class, Audited.class})
+  void aQuerySeesTheStateOfTheRun(Class<?> workflow) {
+    assertThat(status(start(workflow, "null"))).isEqualTo("2");
+  }
+
+  private static DeployedCluster start(Class<?> workflow, String input) {
+    var cluster = new DeployedCluster(OwnersMode.LEADER, WorkflowType.of(workflow));
+    cluster.start("w", input);
+    return cluster;
+  }
+
+  private static void assertResult(DeployedCluster cluster, String id, String expected) {
+    var _ =
+        cluster.send(
+            new Request.Signal(
+                id, cluster.nextRequestId(), "go", DeployedCluster.json("''"), false));
+    assertThat(cluster.describe(id).result())
+        .as("%s", cluster.describe(id))
+        .isEqualTo('"' + expected + '"');
+    assertThat(cluster.describe(id).divergences()).isEmpty();
+    cluster.assertNeverBlocked();
+  }
+
+  private static String status(DeployedCluster cluster) {
+    var request = new Request.Query("w", "status", DeployedCluster.json("null"));
+    try (QueryTask query =
+        cluster.three.engine(cluster.three.leader()).views().beginQuery(request)) {
+      var _ = query.advance();
+      cluster.three.settle();
+      assertThat(query.advance()).isEqualTo(QueryTask.Step.READY);
+      return new String(((Answer.Answered) query.execute()).json(), StandardCharsets.UTF_8);
+    }
+  }
+}
