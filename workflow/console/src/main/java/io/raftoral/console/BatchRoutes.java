@@ -1,5 +1,6 @@
 package io.raftoral.console;
 
+import java.util.function.LongPredicate;
 import io.raftoral.console.Batch.BatchView;
 import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.Batch.BatchView.State;
@@ -45,6 +46,7 @@ final class BatchRoutes {
 
   private final RaftoralClient client;
   private final Batches batches;
+  private final BatchPreviews previews = new BatchPreviews();
 
   BatchRoutes(RaftoralClient client, Batches batches) {
     this.client = client;
@@ -245,14 +247,21 @@ final class BatchRoutes {
             supersededIds.add(run.workflowId());
           }
         });
-    if (filter.outlastsContinuation()) {
+    if (filter.needsOpenRun() && start.asOf() == null) {
+      previews.add(filter, asOf, runs.values());
+    } else if (filter.mayMatchOpenRuns()) {
+      LongPredicate previewed = previews.mayInclude(filter, asOf);
       // These runs were open at the preview, but may no longer match.
       forEachMatch(
           startedBefore(filter.withNewest(false), asOf)
               .withStatuses(Set.of(RunStatus.CONTINUED_AS_NEW))
               .withEnded(asOf, null),
           RunRoutes::requireIndexBuilt,
-          run -> supersededIds.add(run.workflowId()));
+          run -> {
+if (previewed.test(run.run())) {
+supersededIds.add(run.workflowId());
+}
+});
     }
     supersededIds.removeAll(found.keySet());
     return new Targets(List.copyOf(found.keySet()), runs, found, supersededIds.size());

@@ -159,17 +159,18 @@ record Filters(
                 : "".equals(parent) ? "parent" : "".equals(type) ? "type" : null;
   }
 
-  /** Whether this matches open runs, by conditions that can be checked after they have ended. */
-  boolean outlastsContinuation() {
+  boolean mayMatchOpenRuns() {
     return (status == null || status.isEmpty() || status.contains(RunStatus.RUNNING))
         && endedFrom == null
-        && endedBefore == null
-        && stuckSeconds == null
-        && changed == null
-        && unchanged == null;
+        && endedBefore == null;
   }
 
-  /** Returns a copy that matches only the latest run of each workflow, or all of its runs. */
+  /** Whether a condition cannot be checked after a run has ended. */
+  boolean needsOpenRun() {
+    return stuckSeconds != null || changed != null || unchanged != null;
+  }
+
+  /** Returns a copy that matches only the latest run of each workflow, or else one without the conditions that no earlier run can meet. */
   Filters withNewest(boolean onlyNewest) {
     return new Filters(
         type,
@@ -182,13 +183,13 @@ record Filters(
         endedFrom,
         endedBefore,
         parent,
-        stuckSeconds,
+        onlyNewest ? stuckSeconds : null,
         diverged,
         onlyNewest,
         where,
         release,
-        changed,
-        unchanged);
+        onlyNewest ? changed : null,
+        onlyNewest ? unchanged : null);
   }
 
   private List<String> conditions() {

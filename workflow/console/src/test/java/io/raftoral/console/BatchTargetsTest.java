@@ -43,13 +43,23 @@ class BatchTargetsTest {
               })
           .withEdition(2);
 
+  /** Like an order, but passes a marker in the stage "marked". */
+  private static final WorkflowType<String, String> MARKED =
+      WorkflowType.<String, String>of("marked", 1, String.class, String.class, (context, stage) -> {
+        if (stage.equals("marked")) {
+          var _ = context.changed("v2");
+        }
+        context.replicated("stage", String.class, "").set(stage);
+        return context.continueAsNew(context.receive("next", String.class));
+      }).withEdition(2);
+
   private static TestConsole console;
 
   private final String prefix = UUID.randomUUID() + "-";
 
   @BeforeAll
   static void open(@TempDir Path directory) {
-    console = TestConsole.open(directory, List.of(ORDER));
+    console = TestConsole.open(directory, List.of(ORDER, MARKED));
     await().atMost(PATIENCE).until(() -> console.client().search(RunSearch.ALL).index().complete());
   }
 
@@ -125,6 +135,30 @@ class BatchTargetsTest {
     assertThat(List.of("done", "refused", "leftOut"))
         .map(count -> batch.get(count).asInt())
         .containsExactly(1, 0, 3);
+  }
+
+  @Test
+  void aConditionOnOpenRunsCountsTheContinuedWorkflowsThatItMatched() {
+    for (String name : List.of("same", "continued", "unmarked")) {
+      console.client().start(MARKED, prefix + name, name.equals("unmarked") ? "open" : "marked");
+      awaitRun(name, 0);
+    }
+    String body = "{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"" + prefix + "\", %s}, \"asOf\": %s}";
+    String changed = "\"changed\": \"v2\"";
+    JsonNode preview = console.post("/batches?dryRun=true", body.formatted(changed, null)).json();
+    assertThat(preview.get("total").asInt()).isEqualTo(2);
+    JsonNode asOf = preview.get("asOf");
+    await().until(() -> Instant.now().isAfter(Instant.parse(asOf.asString()).plusMillis(1)));
+    advance("continued", "marked");
+    advance("unmarked", "marked");
+
+    JsonNode batch = execute(body.formatted(changed, asOf));
+
+    assertThat(List.of("done", "leftOut")).map(count -> batch.get(count).asInt()).containsExactly(1, 1);
+    for (String condition : List.of("\"stuckSeconds\": 60", "\"unchanged\": \"v2\"")) {
+      assertThat(execute(body.formatted(condition, asOf)).get("leftOut").asInt()).as("either may have matched in another console's preview").isEqualTo(2);
+      assertThat(execute(body.formatted(condition, null)).get("leftOut").asInt()).isZero();
+    }
   }
 
   @ParameterizedTest
