@@ -507,8 +507,9 @@ class ScheduleTest {
       create(singleNode, everyMinute(overlap, 50));
       change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 5, 0);
       readRevision(singleNode);
-      change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
-      change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
+      trigger(singleNode, "retried", 7);
+      trigger(singleNode, "retried", 7);
+      assertThat(refusalCode(() -> trigger(singleNode, "simultaneous", 7))).isEqualTo(RefusedException.Code.ID_IN_USE);
       assertThat(refusalCode(() -> change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 8, 0)))
           .as("%s", overlap)
           .isEqualTo(RefusedException.Code.ID_IN_USE);
@@ -723,6 +724,41 @@ class ScheduleTest {
             .execute(
                 new ChangeSchedule(
                     "s", ChangeSchedule.Kind.TRIGGER, atMs, 0, requestId, expectedRevision)));
+  }
+
+  @Test
+  void simultaneousTriggersAndADueTimeStartOneRunEach() {
+    for (OverlapPolicy overlap : List.of(OverlapPolicy.ALLOW, OverlapPolicy.BUFFER_ALL)) {
+      TestCluster cluster = cluster(1);
+      cluster.announceAll();
+      create(cluster, everyMinute(overlap, 3_600));
+      long dueMs = progress(cluster).nextMs();
+      for (int i = 0; i < 12; i++) {
+        trigger(cluster, "t" + i % 6, dueMs - i % 3);
+      }
+      cluster.advance(dueMs - cluster.runtime.nowMs() + 1_000);
+      trigger(cluster, "late", dueMs);
+
+      assertThat(progress(cluster).waiting()).doesNotHaveDuplicates();
+      assertThat(progress(cluster).started() + progress(cluster).waiting().size()).isEqualTo(8);
+    }
+  }
+
+  /** As in release 0.7.0, a client's own retry is recognized by its time. */
+  @Test
+  void aRetriedTriggerStartsNoRunEvenIfItsRequestIdIsForgotten() {
+    TestCluster cluster = cluster(1);
+    cluster.announceAll();
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 3_600));
+    List.of("a", "b").forEach(id -> trigger(cluster, id, 5));
+    for (int i = 0; i < 100; i++) {
+      trigger(cluster, "t" + i, 100 + i);
+    }
+    List<Long> waiting = progress(cluster).waiting();
+
+    List.of("a", "b").forEach(id -> trigger(cluster, id, 5));
+
+    assertThat(progress(cluster).waiting()).isEqualTo(waiting);
   }
 
   @Test

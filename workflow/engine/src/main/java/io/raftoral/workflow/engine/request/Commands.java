@@ -986,8 +986,14 @@ final class Commands {
                   change.fromMs(),
                   backfillEndMs(change, nowMs),
                   MAX_BACKFILL));
-      case TRIGGER -> backfill(change, nowMs, List.of(change.fromMs()));
+      case TRIGGER -> backfill(change, nowMs, List.of(triggerTimeMs(change)));
     };
+  }
+
+  /** A trigger adds a run, so it must not take the workflow ID of a due time. */
+  private long triggerTimeMs(ChangeSchedule trigger) {
+    long timeMs = trigger.fromMs();
+    return FormatFeature.EXACT_BACKFILLS.isIn(capabilities.format()) && Timings.next(requireSchedule(trigger).timing(), timeMs - 1) == timeMs ? timeMs + 1 : timeMs;
   }
 
   /**
@@ -1031,7 +1037,7 @@ final class Commands {
         change.id(),
         change.requestId(),
         Command.ScheduleAction.BACKFILL,
-        Schedule.NEVER,
+        change.kind() == ChangeSchedule.Kind.TRIGGER ? timesMs.getFirst() : Schedule.NEVER,
         timesMs,
         version,
         change.seen());

@@ -43,8 +43,8 @@ final class ScheduleState {
   private final QueueState queues;
   private final ScheduleTriggers triggers;
 
-  /** The number of schedules, or -1 until it is needed: counting them reads all their inputs. */
-  private long count = -1;
+  /** The number of schedules. Counting them reads all their inputs, so no command does that. */
+  private long count;
 
   ScheduleState(StateWriter writer, Signals signals, QueueState queues) {
     this.writer = writer;
@@ -54,7 +54,8 @@ final class ScheduleState {
   }
 
   void load() {
-    count = -1;
+    count = 0;
+    writer.forEach(writer.keys.schedules(), (_, _) -> count++);
   }
 
   private void put(@Nullable Schedule before, Schedule after) {
@@ -92,9 +93,7 @@ final class ScheduleState {
     }
     writer.delete(writer.keys.schedule(schedule.id()));
     triggers.clear(schedule.id());
-    if (count > 0) {
-      count--;
-    }
+    count--;
     writer.events.add(new Applied.ScheduleChanged(schedule.id(), null, "", 0));
   }
 
@@ -117,7 +116,7 @@ final class ScheduleState {
       status = Applied.RequestStatus.ACCEPTED;
     } else if (existing != null) {
       status = Applied.RequestStatus.SCHEDULE_TAKEN;
-    } else if (count() >= MAX_SCHEDULES) {
+    } else if (count >= MAX_SCHEDULES) {
       status = Applied.RequestStatus.TOO_MANY_SCHEDULES;
     } else {
       count++;
@@ -162,14 +161,6 @@ final class ScheduleState {
     return missed ? skipMissed(changed, 1, dueMs, dueMs) : fireOrCountBlocked(changed, dueMs);
   }
 
-  private long count() {
-    if (count < 0) {
-      count = 0;
-      writer.forEach(writer.keys.schedules(), (_, _) -> count++);
-    }
-    return count;
-  }
-
   void change(Command.ChangeSchedule c) {
     Schedule schedule = writer.schedule(c.id());
     if (schedule == null) {
@@ -189,16 +180,16 @@ final class ScheduleState {
     }
     Schedule.Progress progress = schedule.progress();
     boolean isExact = FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format());
-    // In the log, a trigger is a backfill of one time.
-    boolean isTrigger = isExact && c.timesMs().size() == 1 && !c.requestId().isEmpty();
+    boolean isTrigger = isExact && c.isTrigger() && !c.requestId().isEmpty();
     if (isTrigger && triggers.contains(c.id(), c.requestId())) {
       writer.events.add(
           new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.KNOWN));
       return;
     }
+    List<Long> timesMs = isTrigger ? List.of(triggerTimeMs(schedule, c.nextMs())) : c.timesMs();
     if (!schedule.isAs(c.expectedRevision(), c.action() == Command.ScheduleAction.BACKFILL)) {
       Applied.RequestStatus status =
-          isAlreadyApplied(c, schedule)
+          isAlreadyApplied(c.action(), timesMs, schedule)
               ? Applied.RequestStatus.KNOWN
               : Applied.RequestStatus.SCHEDULE_CHANGED;
       writer.events.add(new Applied.RequestHandled(c.id(), c.requestId(), status));
@@ -221,24 +212,38 @@ final class ScheduleState {
         if (isExact
             && schedule.overlap() != OverlapPolicy.ALLOW
             && progress.waiting().size()
-                    + c.timesMs().stream().filter(timeMs -> !isHandled(schedule, timeMs)).count()
+                    + timesMs.stream().filter(timeMs -> !isHandled(schedule, timeMs)).count()
                 > MAX_BUFFERED) {
           writer.events.add(
               new Applied.RequestHandled(
                   c.id(), c.requestId(), Applied.RequestStatus.SCHEDULE_FULL));
           return;
         }
-        backfillAll(schedule.with(progress.versioned(c.version())), c.timesMs());
+        boolean isNewTrigger = isTrigger && !isHandled(schedule, timesMs.getFirst());
+        backfillAll(schedule.with(progress.versioned(c.version())), timesMs);
         // A trigger that its queue has rejected may be repeated.
-        if (isTrigger
+        if (isNewTrigger
             && Objects.requireNonNull(writer.schedule(c.id())).progress().skipped()
                 == progress.skipped()) {
-          triggers.add(c.id(), c.requestId());
+          triggers.add(c.id(), c.requestId(), timesMs.getFirst());
         }
       }
     }
     writer.events.add(
         new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.ACCEPTED));
+  }
+
+  /**
+   * The time names the run, so a trigger avoids those of other triggers and the next due time. Any
+   * other time that has a run stays: this may be the retry of a forgotten trigger.
+   */
+  private long triggerTimeMs(Schedule schedule, long requestedMs) {
+    List<Long> taken = triggers.timesMs(schedule.id());
+    long timeMs = requestedMs;
+    while (taken.contains(timeMs) || timeMs == schedule.progress().nextMs() || timeMs > requestedMs && timeMs - requestedMs < MAX_BUFFERED && isHandled(schedule, timeMs)) {
+      timeMs++;
+    }
+    return timeMs;
   }
 
   /** Every run copies the schedule's input, so the times beyond the budget are deferred. */
@@ -280,12 +285,12 @@ final class ScheduleState {
   }
 
   /** Whether the change is already in effect, as when a client retries after a lost response. */
-  private boolean isAlreadyApplied(Command.ChangeSchedule c, Schedule schedule) {
-    return switch (c.action()) {
+  private boolean isAlreadyApplied(Command.ScheduleAction action, List<Long> timesMs, Schedule schedule) {
+    return switch (action) {
       case PAUSE -> schedule.progress().paused();
       case RESUME -> !schedule.progress().paused();
       case DELETE -> false;
-      case BACKFILL -> c.timesMs().stream().allMatch(timeMs -> isHandled(schedule, timeMs));
+      case BACKFILL -> timesMs.stream().allMatch(timeMs -> isHandled(schedule, timeMs));
     };
   }
 

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.state.apply;
 
+import java.util.stream.IntStream;
+import java.util.List;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +10,7 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Remembers the request IDs of each schedule's last triggers. A trigger's due time cannot
+ * Remembers the request IDs and times of each schedule's last triggers. A trigger's due time cannot
  * deduplicate it, because a repeated HTTP request has a later time.
  */
 record ScheduleTriggers(StateWriter writer) {
@@ -16,36 +18,42 @@ record ScheduleTriggers(StateWriter writer) {
   private static final int MAX_REMEMBERED = 100;
 
   private static final int DIGEST_BYTES = 16;
+  private static final int ENTRY_BYTES = DIGEST_BYTES + Long.BYTES;
 
   boolean contains(String schedule, String requestId) {
-    byte[] digests = digests(schedule);
+    byte[] entries = entries(schedule);
     byte[] digest = digest(requestId);
-    for (int at = 0; at < digests.length; at += DIGEST_BYTES) {
-      if (Arrays.equals(digests, at, at + DIGEST_BYTES, digest, 0, DIGEST_BYTES)) {
+    for (int at = 0; at < entries.length; at += ENTRY_BYTES) {
+      if (Arrays.equals(entries, at, at + DIGEST_BYTES, digest, 0, DIGEST_BYTES)) {
         return true;
       }
     }
     return false;
   }
 
-  void add(String schedule, String requestId) {
-    byte[] earlier = digests(schedule);
-    int keptBytes = Math.min(earlier.length, (MAX_REMEMBERED - 1) * DIGEST_BYTES);
+  List<Long> timesMs(String schedule) {
+    ByteBuffer entries = ByteBuffer.wrap(entries(schedule));
+    return IntStream.range(0, entries.limit() / ENTRY_BYTES).mapToObj(i -> entries.getLong(i * ENTRY_BYTES + DIGEST_BYTES)).toList();
+  }
+
+  void add(String schedule, String requestId, long timeMs) {
+    byte[] earlier = entries(schedule);
+    int keptBytes = Math.min(earlier.length, (MAX_REMEMBERED - 1) * ENTRY_BYTES);
     writer.put(
         writer.keys.scheduleTriggers(schedule),
-        ByteBuffer.allocate(DIGEST_BYTES + keptBytes)
-            .put(digest(requestId))
+        ByteBuffer.allocate(ENTRY_BYTES + keptBytes)
+            .put(digest(requestId)).putLong(timeMs)
             .put(earlier, 0, keptBytes)
             .array());
   }
 
   void clear(String schedule) {
-    if (digests(schedule).length > 0) {
+    if (entries(schedule).length > 0) {
       writer.delete(writer.keys.scheduleTriggers(schedule));
     }
   }
 
-  private byte[] digests(String schedule) {
+  private byte[] entries(String schedule) {
     return Objects.requireNonNullElse(
         writer.get(writer.keys.scheduleTriggers(schedule)), new byte[0]);
   }

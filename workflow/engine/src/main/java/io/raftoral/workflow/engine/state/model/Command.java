@@ -531,7 +531,7 @@ public sealed interface Command {
   /**
    * Pauses, resumes, deletes or backfills a schedule.
    *
-   * @param nextMs the next due time of a resumed schedule; {@link Schedule#NEVER} if there is none
+   * @param nextMs the next due time of a resumed schedule, or the time of a trigger; {@link Schedule#NEVER} if there is none
    * @param timesMs the times to backfill
    * @param version the type version to start; 0 leaves it unchanged
    * @param expectedRevision the revision that the schedule must still have; empty for any, and
@@ -546,7 +546,12 @@ public sealed interface Command {
       List<Long> timesMs,
       int version,
       String expectedRevision)
-      implements Command {}
+      implements Command {
+    /** Formats before 8 ignore {@code nextMs} here, and apply a backfill of one time. */
+    public boolean isTrigger() {
+      return action == ScheduleAction.BACKFILL && nextMs != Schedule.NEVER;
+    }
+  }
 
   /** The operation of a {@link ChangeSchedule}. */
   enum ScheduleAction {
