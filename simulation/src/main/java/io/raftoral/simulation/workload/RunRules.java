@@ -267,6 +267,10 @@ final class RunRules {
 
   private void checkStart(Step step, Command.StartWithOptions start) {
     Run run = newest.get(start.start().workflowId());
+    if (run != null && run.isOpen()) {
+      // A repeated start can count in the run's revision.
+      touch(step, run.info);
+    }
     boolean reusable =
         run == null
             || !run.isOpen()

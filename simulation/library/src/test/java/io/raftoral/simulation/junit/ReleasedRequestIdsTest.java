@@ -2,6 +2,7 @@ package io.raftoral.simulation.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowHandle;
@@ -22,6 +23,24 @@ class ReleasedRequestIdsTest {
                 return all.length() < 5 ? context.<String>continueAsNew(all) : all;
               })
           .withEdition(2);
+
+  @Test
+  void anotherSignalUnderAKnownRequestIdIsAcknowledgedAndReported() {
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(LOOP).open()) {
+      RaftoralClient client = cluster.client();
+      StartOptions once = StartOptions.DEFAULT.withRequestId("start");
+      long run = client.start(LOOP, "w", "", once.withSignal("later", "a")).startedRun();
+      client.start(LOOP, "w", "", once.withSignal("later", "a"));
+      client.start(LOOP, "w", "", once);
+      assertThat(client.warnings("w", run)).isEmpty();
+
+      client.start(LOOP, "w", "", once.withSignal("later", "b"));
+      client.start(LOOP, "w", "", once.withSignal("add", "a"));
+
+      assertThat(client.warnings("w", run)).hasSize(2).allMatch(
+          warning -> warning.kind().equals(RunWarning.UNHANDLED_MESSAGE) && warning.message().contains("\"start\""));
+    }
+  }
 
   @Test
   void aLoopReusesARequestIdAndItsHandleOutlivesTheFirstRun() {

@@ -208,6 +208,9 @@ public enum FormatFeature {
    */
   LINEAGES(Format.EIGHTH),
 
+  /** A run is warned about a start that has a known request ID and a different signal. */
+  DROPPED_SIGNAL_WARNINGS(Format.EIGHTH),
+
   /** The end of a run that reuses a scheduled run's ID starts the buffered runs. */
   SCHEDULE_RERUNS(Format.EIGHTH),
 

@@ -8,7 +8,6 @@ import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
@@ -78,9 +77,11 @@ public final class Signals {
 
   final ChildCascade cascade;
   final InboxTransfers transfers;
+  final RecentRequests recentRequests;
 
   Signals(StateWriter writer) {
     this.writer = writer;
+    recentRequests = new RecentRequests(writer);
     cascade = new ChildCascade(writer, this);
     transfers = new InboxTransfers(writer, this);
   }
@@ -119,6 +120,7 @@ public final class Signals {
   private void put(RunInfo info, String requestId, RecordCodec.RequestRecord request) {
     writer.put(
         writer.keys.request(info.slot(), info.run(), requestId), RecordCodec.request(request));
+    recentRequests.add(info, requestId, request.appliedMs());
   }
 
   /** Copies the recent request IDs of a run to its successor. */
@@ -129,12 +131,10 @@ public final class Signals {
             Comparator.<Map.Entry<String, RecordCodec.RequestRecord>>comparingLong(
                     request -> -request.getValue().appliedMs())
                 .thenComparing(Map.Entry::getKey));
-    writer.forEach(
-        writer.keys.requests(from.slot(), from.run()),
-        (key, value) -> {
-          RecordCodec.RequestRecord request = RecordCodec.request(value).inheritedFrom(from.run());
+    recentRequests.forEach(from, MAX_CARRIED_REQUESTS, (requestId, stored) -> {
+          RecordCodec.RequestRecord request = stored.inheritedFrom(from.run());
           if (request.appliedMs() >= writer.clockMs() - REQUEST_CARRY_OVER_MS) {
-            recent.add(Map.entry(KeyLayout.name(key), request));
+            recent.add(Map.entry(requestId, request));
           }
           if (recent.size() > MAX_CARRIED_REQUESTS) {
             recent.removeLast();

@@ -94,6 +94,10 @@ final class Starts {
       signalOrRecordRequest(command, newRun);
     } else {
       if (existingRun.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
+        OpenRun open = writer.openRun(existingRun);
+        if (open != null && command.signal().isEmpty()) {
+          signals.recentRequests.count(open);
+        }
         signalOrRecordRequest(command, existingRun);
       }
       writer.events.add(new Applied.Started(existingRun, false, writer.entryTerm));
@@ -120,11 +124,28 @@ final class Starts {
               0);
     }
     // An update is checked again: a reused request ID must not return another update's result.
-    if (command.update()
+    if (!command.signal().isEmpty()
         && run.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
-      signalOrRecordRequest(command, newest);
+      if (command.update()) {
+        signalOrRecordRequest(command, newest);
+      } else {
+        warnIfSignalDiffers(command, newest);
+      }
     }
     writer.events.add(new Applied.Started(run, false, writer.entryTerm));
+  }
+
+  /** A refusal would break callers that build the value again for each delivery (decision 0014). */
+  private void warnIfSignalDiffers(Command.StartWithOptions command, RunInfo run) {
+    int fingerprint = RequestFingerprint.of(false, command.signal(), command.value());
+    if (FormatFeature.DROPPED_SIGNAL_WARNINGS.isIn(writer.meta.format())
+        && signals.classifyDuplicate(run, command.requestId(), fingerprint) == Applied.RequestStatus.REUSED) {
+      writer.warnings.add(
+          run.withoutLargeInput(),
+          RunWarning.UNHANDLED_MESSAGE,
+          "signal " + command.signal() + " of a start was dropped, because a different request has used its request ID \""
+              + command.requestId() + "\"; unless it was a redelivery, send it again with its own ID");
+    }
   }
 
   private @Nullable RunInfo withInput(@Nullable RunInfo existingRun) {

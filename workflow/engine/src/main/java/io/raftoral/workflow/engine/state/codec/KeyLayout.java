@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 slot:2 'R' run:8 9 node's name                      Divergence, of the node's replica
  * group:8 slot:2 'R' run:8 10                                 RunWarnings
  * group:8 slot:2 'R' run:8 11                                 count:8 of the children that its continuations have added
+ * group:8 slot:2 'R' run:8 12 ~applied:8 request id           empty: index of a large run's requests, newest first
  * group:8 slot:2 'T' deadline:8 run:8 depth:1 (…)* pos:8       empty: index of timers; format 1 only
  * group:8 slot:2 'Z' wake:8 run:8                              empty: index of sleeping runs
  * group:8 0xFFFF 'A'                                           Owners: the owner table
@@ -59,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'V' run:8 depth:1 (fork:4 child:4)*           WaitingStep: a step that waits for an operator
  * group:8 0xFFFF 'X'                                           Exporters: their watermarks
  * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
- * group:8 0xFFFF 'T' schedule's id                             digest:16*: the request IDs of its last triggers
+ * group:8 0xFFFF 'T' schedule's id                             (request ID's digest:16 time:8)*: its last triggers
  * </pre>
  *
  * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its
@@ -115,6 +116,7 @@ public final class KeyLayout {
   private static final byte DIVERGENCE = 9;
   private static final byte WARNINGS = 10;
   private static final byte INHERITED_CHILDREN = 11;
+  private static final byte REQUEST_TIME = 12;
 
   // The kinds of record of deferred work.
   private static final byte NEXT_STEP = 0;
@@ -588,6 +590,19 @@ public final class KeyLayout {
 
   public Range requests(int slot, long run) {
     return all(slot, run, REQUEST);
+  }
+
+  public byte[] requestTime(int slot, long run, long appliedMs, String requestId) {
+    byte[] id = bytes(requestId);
+    return runKey(slot, run, REQUEST_TIME, Long.BYTES + id.length).putLong(~appliedMs).put(id).array();
+  }
+
+  public Range requestTimes(int slot, long run) {
+    return all(slot, run, REQUEST_TIME);
+  }
+
+  public static String timedRequestId(byte[] key) {
+    return decodeString(key, RUN_PREFIX_BYTES + 1 + Long.BYTES);
   }
 
   public byte[] inheritedChildren(int slot, long run) {
