@@ -299,7 +299,16 @@ final class RandomCommands {
     }
     Command.ScheduleAction action = any(Command.ScheduleAction.values());
     return new Command.ChangeSchedule(
-        nowMs, id, request, action, action == Command.ScheduleAction.BACKFILL && random.nextBoolean() ? Schedule.NEVER : nowMs + 10, List.of(nowMs - 7, nowMs - 3), 1, "");
+        nowMs,
+        id,
+        request,
+        action,
+        action == Command.ScheduleAction.BACKFILL && random.nextBoolean()
+            ? Schedule.NEVER
+            : nowMs + 10,
+        List.of(nowMs - 7, nowMs - 3),
+        1,
+        "");
   }
 
   private boolean formatSupportsQueues() {

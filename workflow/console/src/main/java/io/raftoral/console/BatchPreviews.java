@@ -6,7 +6,9 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.function.LongPredicate;
 
-/** Remembers the runs of recent previews, for conditions that cannot be checked after a run's end. */
+/**
+ * Remembers the runs of recent previews, for conditions that cannot be checked after a run's end.
+ */
 final class BatchPreviews {
   /** A preview takes at most 800 KB. */
   private static final int MAX_KEPT = 20;

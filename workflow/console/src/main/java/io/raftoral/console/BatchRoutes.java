@@ -1,6 +1,5 @@
 package io.raftoral.console;
 
-import java.util.function.LongPredicate;
 import io.raftoral.console.Batch.BatchView;
 import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.Batch.BatchView.State;
@@ -30,6 +29,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -258,10 +258,10 @@ final class BatchRoutes {
               .withEnded(asOf, null),
           RunRoutes::requireIndexBuilt,
           run -> {
-if (previewed.test(run.run())) {
-supersededIds.add(run.workflowId());
-}
-});
+            if (previewed.test(run.run())) {
+              supersededIds.add(run.workflowId());
+            }
+          });
     }
     supersededIds.removeAll(found.keySet());
     return new Targets(List.copyOf(found.keySet()), runs, found, supersededIds.size());

@@ -170,7 +170,10 @@ record Filters(
     return stuckSeconds != null || changed != null || unchanged != null;
   }
 
-  /** Returns a copy that matches only the latest run of each workflow, or else one without the conditions that no earlier run can meet. */
+  /**
+   * Returns a copy that matches only the latest run of each workflow, or else one without the
+   * conditions that no earlier run can meet.
+   */
   Filters withNewest(boolean onlyNewest) {
     return new Filters(
         type,

@@ -45,13 +45,19 @@ class BatchTargetsTest {
 
   /** Like an order, but passes a marker in the stage "marked". */
   private static final WorkflowType<String, String> MARKED =
-      WorkflowType.<String, String>of("marked", 1, String.class, String.class, (context, stage) -> {
-        if (stage.equals("marked")) {
-          var _ = context.changed("v2");
-        }
-        context.replicated("stage", String.class, "").set(stage);
-        return context.continueAsNew(context.receive("next", String.class));
-      }).withEdition(2);
+      WorkflowType.<String, String>of(
+              "marked",
+              1,
+              String.class,
+              String.class,
+              (context, stage) -> {
+                if (stage.equals("marked")) {
+                  var _ = context.changed("v2");
+                }
+                context.replicated("stage", String.class, "").set(stage);
+                return context.continueAsNew(context.receive("next", String.class));
+              })
+          .withEdition(2);
 
   private static TestConsole console;
 
@@ -143,7 +149,10 @@ class BatchTargetsTest {
       console.client().start(MARKED, prefix + name, name.equals("unmarked") ? "open" : "marked");
       awaitRun(name, 0);
     }
-    String body = "{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"" + prefix + "\", %s}, \"asOf\": %s}";
+    String body =
+        "{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \""
+            + prefix
+            + "\", %s}, \"asOf\": %s}";
     String changed = "\"changed\": \"v2\"";
     JsonNode preview = console.post("/batches?dryRun=true", body.formatted(changed, null)).json();
     assertThat(preview.get("total").asInt()).isEqualTo(2);
@@ -154,9 +163,13 @@ class BatchTargetsTest {
 
     JsonNode batch = execute(body.formatted(changed, asOf));
 
-    assertThat(List.of("done", "leftOut")).map(count -> batch.get(count).asInt()).containsExactly(1, 1);
+    assertThat(List.of("done", "leftOut"))
+        .map(count -> batch.get(count).asInt())
+        .containsExactly(1, 1);
     for (String condition : List.of("\"stuckSeconds\": 60", "\"unchanged\": \"v2\"")) {
-      assertThat(execute(body.formatted(condition, asOf)).get("leftOut").asInt()).as("either may have matched in another console's preview").isEqualTo(2);
+      assertThat(execute(body.formatted(condition, asOf)).get("leftOut").asInt())
+          .as("either may have matched in another console's preview")
+          .isEqualTo(2);
       assertThat(execute(body.formatted(condition, null)).get("leftOut").asInt()).isZero();
     }
   }

@@ -25,6 +25,7 @@ import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
@@ -39,6 +40,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.assertj.core.util.introspection.FieldSupport;
 
 /** A simulated cluster of three voters and a spare node, which may start from a backup. */
 final class RestorableCluster implements EngineSetup, Requester {
@@ -74,6 +76,7 @@ final class RestorableCluster implements EngineSetup, Requester {
   IntFunction<List<WorkflowType<?, ?>>> types;
   BiFunction<Integer, EngineConfig, EngineConfig> settings = (_, config) -> config;
   Map<String, HistoryExporter> exporters = Map.of();
+  long stepBytes = DeferredWork.STEP_BYTES;
 
   private final World world;
   private final SimCluster cluster;
@@ -158,6 +161,21 @@ final class RestorableCluster implements EngineSetup, Requester {
 
   WorkflowEngine engine(int node) {
     return Objects.requireNonNull(control.engine(node));
+  }
+
+  /** Reading this from the store would write the open batch. */
+  long nextStep(int node) {
+    return deferredWork(engine(node)).nextStep();
+  }
+
+  @Override
+  public void bound(WorkflowEngine engine) {
+    deferredWork(engine).setStepBytes(stepBytes);
+  }
+
+  private static DeferredWork deferredWork(WorkflowEngine engine) {
+    return FieldSupport.extraction()
+        .fieldValue("applier.writer.deferred", DeferredWork.class, engine);
   }
 
   int leader() {

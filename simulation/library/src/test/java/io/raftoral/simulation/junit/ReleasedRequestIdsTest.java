@@ -2,8 +2,8 @@ package io.raftoral.simulation.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
@@ -37,8 +37,12 @@ class ReleasedRequestIdsTest {
       client.start(LOOP, "w", "", once.withSignal("later", "b"));
       client.start(LOOP, "w", "", once.withSignal("add", "a"));
 
-      assertThat(client.warnings("w", run)).hasSize(2).allMatch(
-          warning -> warning.kind().equals(RunWarning.UNHANDLED_MESSAGE) && warning.message().contains("\"start\""));
+      assertThat(client.warnings("w", run))
+          .hasSize(2)
+          .allMatch(
+              warning ->
+                  warning.kind().equals(RunWarning.UNHANDLED_MESSAGE)
+                      && warning.message().contains("\"start\""));
     }
   }
 

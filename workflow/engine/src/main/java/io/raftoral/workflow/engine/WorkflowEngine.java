@@ -930,6 +930,9 @@ public final class WorkflowEngine implements StateMachine {
   private void resetStepAlarm() {
     long step = applier.nextStep();
     components().stepAlarm.restored(step == DeferredWork.NO_STEP ? Map.of() : Map.of(step, 0L));
+    if (step != DeferredWork.NO_STEP) {
+      components().runs.onWorkDeferred();
+    }
   }
 
   private static long bytes(List<Committed> batch) {

@@ -13,6 +13,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.IdFilter;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.StateWriter;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.assertj.core.util.introspection.FieldSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -283,6 +286,84 @@ class LargeWorkTest {
     assertThat(calls).containsExactly("abandoned");
     cluster.advance(1_000);
     assertThat(calls).containsExactly("abandoned");
+    assertThat(cluster.engine(1).status().openRuns()).isZero();
+  }
+
+  /**
+   * Of the 100 children of "w", five call a side effect that never returns. A step ends one run.
+   */
+  private TestCluster withBlockingChildren(boolean hasLease) {
+    AtomicReference<TestCluster> opened = new AtomicReference<>();
+    WorkflowType<String, String> child =
+        type(
+            "child",
+            (context, input) ->
+                context
+                    .sideEffect(
+                        "call",
+                        String.class,
+                        _ -> {
+                          calls.add(input);
+                          while (true) {
+                            Objects.requireNonNull(opened.get()).runtime.block();
+                          }
+                        })
+                    .call());
+    TestCluster cluster =
+        withPausedQueue(
+            1,
+            Format.NEWEST,
+            child,
+            type(
+                "w",
+                (context, _) -> {
+                  for (int i = 0; i < 95; i++) {
+                    context.startChild(child, "queued" + i, "", QUEUE);
+                  }
+                  for (int i = 0; i < 5; i++) {
+                    context.startChild(child, "c" + i, "");
+                  }
+                  return context.receive("never", String.class);
+                }));
+    opened.set(cluster);
+    FieldSupport.extraction()
+        .fieldValue("applier.writer.deferred", DeferredWork.class, cluster.engine(1))
+        .setStepBytes(DeferredWork.RUN_BYTES);
+    cluster.node(1).group.lease(hasLease ? null : Long.MIN_VALUE);
+    cluster.submit("w", "w", "\"\"");
+    cluster.advance(100);
+    assertThat(calls).hasSize(hasLease ? 5 : 0);
+    return cluster;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRunningSideEffectIsInterruptedBeforeTheStepsReachIt(boolean terminate) {
+    TestCluster cluster = withBlockingChildren(true);
+
+    assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", terminate))).isCompleted();
+    cluster.runtime.runUntilIdle();
+    cluster.runLater();
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.runtime.runUntilIdle();
+
+    assertThat(cluster.engine(1).status().effectsInFlight()).isZero();
+    assertThat(cluster.engine(1).status().openRuns()).as("left to the steps").isGreaterThan(90);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSideEffectThatWaitedForTheLeaseDoesNotStartBetweenSteps(boolean terminate) {
+    TestCluster cluster = withBlockingChildren(false);
+
+    assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", terminate))).isCompleted();
+    cluster.node(1).group.lease(null);
+    cluster.runtime.pass(50);
+    cluster.runtime.runUntilIdle();
+
+    assertThat(calls).isEmpty();
+    cluster.advance(1_000);
     assertThat(cluster.engine(1).status().openRuns()).isZero();
   }
 

@@ -509,7 +509,8 @@ class ScheduleTest {
       readRevision(singleNode);
       trigger(singleNode, "retried", 7);
       trigger(singleNode, "retried", 7);
-      assertThat(refusalCode(() -> trigger(singleNode, "simultaneous", 7))).isEqualTo(RefusedException.Code.ID_IN_USE);
+      assertThat(refusalCode(() -> trigger(singleNode, "simultaneous", 7)))
+          .isEqualTo(RefusedException.Code.ID_IN_USE);
       assertThat(refusalCode(() -> change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 8, 0)))
           .as("%s", overlap)
           .isEqualTo(RefusedException.Code.ID_IN_USE);

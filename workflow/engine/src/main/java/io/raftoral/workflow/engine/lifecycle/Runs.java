@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RefusedException;
@@ -32,8 +33,10 @@ import io.raftoral.workflow.engine.replica.Watchdog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.engine.task.TaskOwner;
@@ -48,6 +51,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -73,6 +77,7 @@ public final class Runs {
 
   private final WorkflowTypes types;
   private final RunServices services;
+  private final AtomicBoolean isCatchUpScheduled = new AtomicBoolean();
   private final Hold hold;
 
   /** Sorted by run number, so that the iteration order is the same on every node. */
@@ -457,6 +462,26 @@ public final class Runs {
       services.proposer().announceCommit();
     }
     services.permits().processEvents();
+  }
+
+  /**
+   * Interrupts the side effects that a deferred cascade has yet to reach. Any command makes its run
+   * catch up; a lost one is repeated after the next step.
+   */
+  public void onWorkDeferred() {
+    if (isCatchUpScheduled.compareAndSet(false, true)) {
+      services.runtime().runInBackground(this::catchUpBusyRuns);
+    }
+  }
+
+  private void catchUpBusyRuns() {
+    isCatchUpScheduled.set(false);
+    for (RunInfo run : services.effectAdmission().busyRuns()) {
+      if (DeferredWork.awaitsCascade(services.reader(), run)) {
+        Command wake = new Command.Wake(services.clock().nowMs(), run.run(), run.slot());
+        services.proposer().proposeAsOwner(wake, ProposalListener.IGNORE);
+      }
+    }
   }
 
   /** Records the new revision of a run that the last applied entries changed. */

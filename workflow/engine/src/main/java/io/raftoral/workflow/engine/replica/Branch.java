@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.ValueReference;
 import java.lang.reflect.Type;
 import java.util.Objects;
@@ -754,6 +755,11 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
       wakeupDeferred = false;
       wakeUp();
     }
+  }
+
+  @Override
+  public RunInfo runInfo() {
+    return host.info();
   }
 
   @Override

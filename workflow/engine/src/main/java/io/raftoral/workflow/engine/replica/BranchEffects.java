@@ -289,9 +289,25 @@ public final class BranchEffects {
    */
   public void begin(RunningEffect effect, @Nullable Supplier<Outcome> timeoutOutcome) {
     effect.timeoutOutcome = timeoutOutcome;
-    // The attempt may have waited for a permit or a worker since the last check.
-    CascadeWait.await(branch, host, services);
-    branch.parkUntil(() -> tryBegin(effect));
+    var attempt =
+        new Object() {
+          boolean hasWaited;
+          boolean hasBegun;
+        };
+    // An ancestor may have ended during any wait: for a permit, a worker or the lease.
+    while (!attempt.hasBegun) {
+      CascadeWait.await(branch, host, services);
+      attempt.hasWaited = false;
+      branch.parkUntil(
+          () -> {
+            if (attempt.hasWaited && services.capabilities().hasDeferredWork()) {
+              return true;
+            }
+            attempt.hasWaited = true;
+            attempt.hasBegun = tryBegin(effect);
+            return attempt.hasBegun;
+          });
+    }
   }
 
   /**

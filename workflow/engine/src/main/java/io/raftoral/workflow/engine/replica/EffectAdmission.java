@@ -6,9 +6,13 @@ import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Decides whether a side effect may start on this node. An effect starts only while this process
@@ -207,6 +211,20 @@ public final class EffectAdmission {
       lock.unlock();
     }
     toInterrupt.forEach(EffectCaller::onLeaseLost);
+  }
+
+  /** Returns the runs that have a running effect. */
+  public Collection<RunInfo> busyRuns() {
+    List<EffectCaller> running;
+    lock.lock();
+    try {
+      running = effects.runningBranches();
+    } finally {
+      lock.unlock();
+    }
+    Map<Long, RunInfo> runs = new TreeMap<>();
+    running.forEach(branch -> runs.put(branch.runInfo().run(), branch.runInfo()));
+    return runs.values();
   }
 
   /** Returns the number of running effects. */

@@ -993,7 +993,10 @@ final class Commands {
   /** A trigger adds a run, so it must not take the workflow ID of a due time. */
   private long triggerTimeMs(ChangeSchedule trigger) {
     long timeMs = trigger.fromMs();
-    return FormatFeature.EXACT_BACKFILLS.isIn(capabilities.format()) && Timings.next(requireSchedule(trigger).timing(), timeMs - 1) == timeMs ? timeMs + 1 : timeMs;
+    return FormatFeature.EXACT_BACKFILLS.isIn(capabilities.format())
+            && Timings.next(requireSchedule(trigger).timing(), timeMs - 1) == timeMs
+        ? timeMs + 1
+        : timeMs;
   }
 
   /**

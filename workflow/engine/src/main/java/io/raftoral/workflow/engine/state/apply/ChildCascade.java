@@ -37,6 +37,9 @@ final class ChildCascade {
   /** Recursion would overflow the stack on a long chain of children. Empty between commands. */
   private final Deque<Frame> stack = new ArrayDeque<>();
 
+  /** One entry can make thousands of runs catch up, so they leave their children to the steps. */
+  private boolean isCatchingUp;
+
   ChildCascade(StateWriter writer, Signals signals) {
     this.writer = writer;
     this.signals = signals;
@@ -111,7 +114,7 @@ final class ChildCascade {
   }
 
   private boolean canAfford(List<byte[]> children) {
-    return writer.deferred.canAfford(cost(children));
+    return !isCatchingUp && writer.deferred.canAfford(cost(children));
   }
 
   private static long cost(List<byte[]> children) {
@@ -183,7 +186,10 @@ final class ChildCascade {
     return null;
   }
 
-  /** Applies stored visits to a run's ancestors and then to it. Returns whether any run changed. */
+  /**
+   * Applies stored visits to a run's ancestors and then to it. Returns whether any run changed, or
+   * a visit may be stored beyond the limit of ancestors.
+   */
   boolean catchUp(Command.RunRef ref) {
     int events = writer.events.size();
     Deque<OpenRun> path = new ArrayDeque<>();
@@ -192,10 +198,14 @@ final class ChildCascade {
         run = writer.openParent(run.info)) {
       path.push(run);
     }
+    isCatchingUp = true;
     for (OpenRun run : path) {
       stored(run.info.origin().parent()).forEach(visit -> visit(visit, run));
     }
-    return writer.events.size() > events;
+    isCatchingUp = false;
+    return writer.events.size() > events
+        || path.size() == DeferredWork.MAX_ANCESTORS
+            && writer.deferred.first(writer.keys.childVisitsFrom(0)) != null;
   }
 
   private void visit(ChildVisit visit, byte[] childKey) {

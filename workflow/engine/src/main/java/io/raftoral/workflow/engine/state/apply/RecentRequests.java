@@ -1,12 +1,12 @@
 package io.raftoral.workflow.engine.state.apply;
 
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.engine.state.store.OpenRun;
-import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec.RequestRecord;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.OpenRun;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -24,7 +24,8 @@ record RecentRequests(StateWriter writer) {
   void add(RunInfo info, String requestId, long appliedMs) {
     OpenRun run = writer.openRun(info);
     if (isInFormat() && run != null && run.revision() >= INDEXED_FROM_REVISION) {
-      writer.put(writer.keys.requestTime(info.slot(), info.run(), appliedMs, requestId), new byte[0]);
+      writer.put(
+          writer.keys.requestTime(info.slot(), info.run(), appliedMs, requestId), new byte[0]);
     }
   }
 
@@ -50,7 +51,9 @@ record RecentRequests(StateWriter writer) {
           writer.keys.requests(run.slot(), run.run()),
           (key, value) -> action.accept(KeyLayout.name(key), RecordCodec.request(value)));
     } else {
-      indexed.forEach(id -> action.accept(id, Objects.requireNonNull(writer.request(run.slot(), run.run(), id))));
+      indexed.forEach(
+          id ->
+              action.accept(id, Objects.requireNonNull(writer.request(run.slot(), run.run(), id))));
     }
   }
 }

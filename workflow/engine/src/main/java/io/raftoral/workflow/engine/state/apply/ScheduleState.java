@@ -240,7 +240,11 @@ final class ScheduleState {
   private long triggerTimeMs(Schedule schedule, long requestedMs) {
     List<Long> taken = triggers.timesMs(schedule.id());
     long timeMs = requestedMs;
-    while (taken.contains(timeMs) || timeMs == schedule.progress().nextMs() || timeMs > requestedMs && timeMs - requestedMs < MAX_BUFFERED && isHandled(schedule, timeMs)) {
+    while (taken.contains(timeMs)
+        || timeMs == schedule.progress().nextMs()
+        || timeMs > requestedMs
+            && timeMs - requestedMs < MAX_BUFFERED
+            && isHandled(schedule, timeMs)) {
       timeMs++;
     }
     return timeMs;
@@ -285,7 +289,8 @@ final class ScheduleState {
   }
 
   /** Whether the change is already in effect, as when a client retries after a lost response. */
-  private boolean isAlreadyApplied(Command.ScheduleAction action, List<Long> timesMs, Schedule schedule) {
+  private boolean isAlreadyApplied(
+      Command.ScheduleAction action, List<Long> timesMs, Schedule schedule) {
     return switch (action) {
       case PAUSE -> schedule.progress().paused();
       case RESUME -> !schedule.progress().paused();

@@ -1,13 +1,13 @@
 package io.raftoral.workflow.engine.state.apply;
 
-import java.util.stream.IntStream;
-import java.util.List;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * Remembers the request IDs and times of each schedule's last triggers. A trigger's due time cannot
@@ -33,7 +33,9 @@ record ScheduleTriggers(StateWriter writer) {
 
   List<Long> timesMs(String schedule) {
     ByteBuffer entries = ByteBuffer.wrap(entries(schedule));
-    return IntStream.range(0, entries.limit() / ENTRY_BYTES).mapToObj(i -> entries.getLong(i * ENTRY_BYTES + DIGEST_BYTES)).toList();
+    return IntStream.range(0, entries.limit() / ENTRY_BYTES)
+        .mapToObj(i -> entries.getLong(i * ENTRY_BYTES + DIGEST_BYTES))
+        .toList();
   }
 
   void add(String schedule, String requestId, long timeMs) {
@@ -42,7 +44,8 @@ record ScheduleTriggers(StateWriter writer) {
     writer.put(
         writer.keys.scheduleTriggers(schedule),
         ByteBuffer.allocate(ENTRY_BYTES + keptBytes)
-            .put(digest(requestId)).putLong(timeMs)
+            .put(digest(requestId))
+            .putLong(timeMs)
             .put(earlier, 0, keptBytes)
             .array());
   }

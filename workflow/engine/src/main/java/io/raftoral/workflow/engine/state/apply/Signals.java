@@ -131,7 +131,10 @@ public final class Signals {
             Comparator.<Map.Entry<String, RecordCodec.RequestRecord>>comparingLong(
                     request -> -request.getValue().appliedMs())
                 .thenComparing(Map.Entry::getKey));
-    recentRequests.forEach(from, MAX_CARRIED_REQUESTS, (requestId, stored) -> {
+    recentRequests.forEach(
+        from,
+        MAX_CARRIED_REQUESTS,
+        (requestId, stored) -> {
           RecordCodec.RequestRecord request = stored.inheritedFrom(from.run());
           if (request.appliedMs() >= writer.clockMs() - REQUEST_CARRY_OVER_MS) {
             recent.add(Map.entry(requestId, request));

@@ -139,12 +139,16 @@ final class Starts {
   private void warnIfSignalDiffers(Command.StartWithOptions command, RunInfo run) {
     int fingerprint = RequestFingerprint.of(false, command.signal(), command.value());
     if (FormatFeature.DROPPED_SIGNAL_WARNINGS.isIn(writer.meta.format())
-        && signals.classifyDuplicate(run, command.requestId(), fingerprint) == Applied.RequestStatus.REUSED) {
+        && signals.classifyDuplicate(run, command.requestId(), fingerprint)
+            == Applied.RequestStatus.REUSED) {
       writer.warnings.add(
           run.withoutLargeInput(),
           RunWarning.UNHANDLED_MESSAGE,
-          "signal " + command.signal() + " of a start was dropped, because a different request has used its request ID \""
-              + command.requestId() + "\"; unless it was a redelivery, send it again with its own ID");
+          "signal "
+              + command.signal()
+              + " of a start was dropped, because a different request has used its request ID \""
+              + command.requestId()
+              + "\"; unless it was a redelivery, send it again with its own ID");
     }
   }
 

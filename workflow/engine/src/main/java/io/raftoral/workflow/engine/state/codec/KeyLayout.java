@@ -594,7 +594,10 @@ public final class KeyLayout {
 
   public byte[] requestTime(int slot, long run, long appliedMs, String requestId) {
     byte[] id = bytes(requestId);
-    return runKey(slot, run, REQUEST_TIME, Long.BYTES + id.length).putLong(~appliedMs).put(id).array();
+    return runKey(slot, run, REQUEST_TIME, Long.BYTES + id.length)
+        .putLong(~appliedMs)
+        .put(id)
+        .array();
   }
 
   public Range requestTimes(int slot, long run) {

@@ -531,7 +531,8 @@ public sealed interface Command {
   /**
    * Pauses, resumes, deletes or backfills a schedule.
    *
-   * @param nextMs the next due time of a resumed schedule, or the time of a trigger; {@link Schedule#NEVER} if there is none
+   * @param nextMs the next due time of a resumed schedule, or the time of a trigger; {@link
+   *     Schedule#NEVER} if there is none
    * @param timesMs the times to backfill
    * @param version the type version to start; 0 leaves it unchanged
    * @param expectedRevision the revision that the schedule must still have; empty for any, and

@@ -27,7 +27,7 @@ public final class DeferredWork {
   /** The {@link #nextStep} if no work is deferred. */
   public static final long NO_STEP = 0;
 
-  /** A run that is further below a stored visit does not catch up with it. */
+  /** A run that is further below a stored visit cannot catch up with it, so it waits. */
   public static final int MAX_ANCESTORS = 10_000;
 
   /** While no work is deferred, a command may do the work of this many steps atomically. */
@@ -172,8 +172,9 @@ public final class DeferredWork {
       families.push(run.origin().parent());
     }
     // Read in the direction of the cascade, so that a concurrent step cannot hide it.
-    return families.stream()
-        .anyMatch(family -> reader.get(reader.keys.childVisits(family)) != null);
+    return families.size() == MAX_ANCESTORS
+        || families.stream()
+            .anyMatch(family -> reader.get(reader.keys.childVisits(family)) != null);
   }
 
   /** Whether a continuation still lacks some pending signals of its predecessor. */
