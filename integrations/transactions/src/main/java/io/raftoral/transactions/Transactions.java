@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
@@ -590,6 +591,11 @@ public final class Transactions extends WorkflowStarts {
    * @param client the client to send starts with; closing the dispatcher does not close it
    */
   public StartDispatcher dispatch(RaftoralClient client) {
+    if (!envelopes.areSecret() && client instanceof ProtocolClient own && own.envelopes().areSecret()) {
+      LOG.warn(
+          "The cluster has a value codec, but these Transactions store inputs and results unencrypted in the database."
+              + " Call withValueCodec; with Spring Boot, declare the ValueCodec as a bean");
+    }
     return new StartDispatcher(database, client, outbox);
   }
 
