@@ -1,6 +1,5 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
@@ -12,6 +11,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.base.CommitGuard;
+import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
@@ -591,7 +591,9 @@ public final class Transactions extends WorkflowStarts {
    * @param client the client to send starts with; closing the dispatcher does not close it
    */
   public StartDispatcher dispatch(RaftoralClient client) {
-    if (!envelopes.areSecret() && client instanceof ProtocolClient own && own.envelopes().areSecret()) {
+    if (!envelopes.areSecret()
+        && client instanceof ProtocolClient own
+        && own.envelopes().areSecret()) {
       LOG.warn(
           "The cluster has a value codec, but these Transactions store inputs and results unencrypted in the database."
               + " Call withValueCodec; with Spring Boot, declare the ValueCodec as a bean");

@@ -30,6 +30,7 @@ import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
+import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.CompletionToken;
@@ -38,6 +39,7 @@ import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -407,6 +409,30 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     branch.scope().throwIfStillCancelled();
     String what = "the input with which " + info.workflowId() + " continues";
     Type type = incarnation.host().code().nextInputType(input);
+    if (has(RunFeature.MATCHED_CONTINUE_ARGUMENTS)) {
+      // Java binds a second argument of null to the options, and later options to the arguments.
+      if (options == null) {
+        @Nullable Object[] pair = {input, null};
+        if (incarnation.host().code().nextInputType(pair) instanceof Payloads.Parts) {
+          return continueAsNew(pair);
+        }
+      }
+      if (type instanceof Payloads.Parts parts && input instanceof Object[] given) {
+        int count = parts.types().size();
+        if (given.length == count + 1 && given[count] instanceof ContinueOptions last) {
+          return continueAsNew(Arrays.copyOf(given, count), last);
+        }
+        if (given.length != count) {
+          throw new IllegalArgumentException(
+              what
+                  + " has "
+                  + given.length
+                  + " arguments, but its entry method has "
+                  + count
+                  + " parameters");
+        }
+      }
+    }
     byte[] json = checkedPayloads().encodeStable(what, type, input);
     if (checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw toException(what, tooLarge);
