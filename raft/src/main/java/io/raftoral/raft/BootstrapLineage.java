@@ -37,7 +37,8 @@ import io.raftoral.raft.message.Message;
  *
  * <p>An ID consists of a time and random bits; see {@link HardState}, which calls it {@code
  * founding}. It is <em>exact</em> if its random bits are not 0. Otherwise it is only an upper bound
- * on the time of the bootstrap.
+ * on the time of the bootstrap. Random bits that are all 1 are reserved as the <em>vote mark</em>,
+ * which a node stores from its vote in a bootstrap election until it joins a leader.
  */
 final class BootstrapLineage {
   private static final long RANDOM_BITS_MASK = (1L << HardState.FOUNDING_BITS) - 1;
@@ -63,10 +64,10 @@ final class BootstrapLineage {
    *
    * @param random supplies the ID's random bits if this node bootstraps the group
    */
-  BootstrapLineage(RaftCore core, long bootstrapId, long random) {
+  BootstrapLineage(RaftCore core, HardState stored, long random) {
     this.core = core;
-    this.bootstrapId = bootstrapId;
-    this.randomBits = Math.max(1, random & RANDOM_BITS_MASK);
+    this.bootstrapId = stored.amnesic() ? withoutVoteMark(stored.founding()) : stored.founding();
+    this.randomBits = Math.clamp(random & RANDOM_BITS_MASK, 1, RANDOM_BITS_MASK - 1);
     this.lastContactTick = Long.MIN_VALUE / 2;
   }
 
@@ -205,6 +206,19 @@ final class BootstrapLineage {
 
   static boolean isExact(long bootstrapId) {
     return (bootstrapId & RANDOM_BITS_MASK) != 0;
+  }
+
+  static boolean hasVoteMark(long bootstrapId) {
+    return (bootstrapId & RANDOM_BITS_MASK) == RANDOM_BITS_MASK;
+  }
+
+  static long withVoteMark(long bootstrapId) {
+    return bootstrapId | RANDOM_BITS_MASK;
+  }
+
+  /** Reduces a marked ID to its time, which does not conflict with the exact ID. */
+  static long withoutVoteMark(long bootstrapId) {
+    return hasVoteMark(bootstrapId) ? bootstrapId & ~RANDOM_BITS_MASK : bootstrapId;
   }
 
   private static long millis(long bootstrapId) {

@@ -23,7 +23,8 @@ import io.raftoral.raft.message.Message;
  * </ul>
  *
  * <p>The sign of the stored vote records that recovery is incomplete; see {@link
- * io.raftoral.raft.message.HardState}.
+ * io.raftoral.raft.message.HardState}. The {@linkplain #storedBootstrapId stored bootstrap ID}
+ * tells a restarted node whether it was bootstrapping or catching up.
  */
 final class DataLossRecovery {
   private final RaftCore core;
@@ -52,18 +53,34 @@ final class DataLossRecovery {
   /** The term of the entry at {@link #catchUpIndex}. */
   private long catchUpTerm;
 
-  /**
-   * Whether this node may have its bootstrap ID from a leader that readmitted it, and not from a
-   * bootstrap vote. After a restart, it cannot tell.
-   */
-  private boolean mayBeReadmitted;
+  /** Whether this node has voted in a bootstrap election, and has not been readmitted since. */
+  private boolean bootstrapping;
 
   /** The last term whose leader this node helped to elect while it had no log, or 0. */
   private long electedTerm;
 
   DataLossRecovery(RaftCore core, long storedBootstrapId) {
     this.core = core;
-    this.mayBeReadmitted = BootstrapLineage.isExact(storedBootstrapId);
+    if (BootstrapLineage.hasVoteMark(storedBootstrapId)) {
+      bootstrapping = core.log().lastIndex() == 0;
+    } else {
+      peerHasData = BootstrapLineage.isExact(storedBootstrapId); // A leader has sent that ID.
+    }
+  }
+
+  /** Records a vote for a candidate without a log, which may be this node. */
+  void noteBootstrapVote() {
+    bootstrapping = true;
+  }
+
+  /** Returns the bootstrap ID to persist, which has the vote mark only during a bootstrap. */
+  long storedBootstrapId() {
+    long id = core.founding().number();
+    if (bootstrapping && id != 0) {
+      return BootstrapLineage.withVoteMark(id);
+    }
+    // An older release may have chosen the mark as the group's random bits.
+    return BootstrapLineage.withoutVoteMark(id);
   }
 
   /** Returns whether this node may help to bootstrap the group. */
@@ -74,19 +91,22 @@ final class DataLossRecovery {
   }
 
   /**
-   * Returns whether recovery permits a vote for a candidate. Its log must be empty, or descend from
-   * the bootstrap that this node voted for.
+   * Returns whether recovery permits a vote for a candidate. Its log must be empty, descend from
+   * the bootstrap that this node voted for, or include this node's readmission.
    *
-   * <p>A node may vote in several bootstrap elections, but stores only the last ID. It therefore
+   * <p>A node may vote in several bootstrap elections, but knows at most the last ID. It therefore
    * also accepts any candidate that knows of no commit: that may be the winner of an earlier one,
    * whose first entry now prevents every other bootstrap. This assumes no more than its bootstrap
    * vote did, namely that a majority had no data.
    */
   boolean allowsVoteFor(
       long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
-    if (candidatesLastIndex > 0
-        && !mayLackLostEntries(candidatesLastIndex, candidatesLastTerm, candidatesCommit)
-        && (core.founding().isOwn(bootstrapId) || candidatesCommit == 0 && isBootstrapping())) {
+    boolean sameBootstrap = core.founding().isOwn(bootstrapId);
+    boolean eligible =
+        bootstrapping
+            ? sameBootstrap || candidatesCommit == 0
+            : sameBootstrap && includesReadmission(candidatesLastIndex, candidatesLastTerm);
+    if (candidatesLastIndex > 0 && eligible) {
       return true;
     }
     noteLog(candidatesLastIndex);
@@ -94,19 +114,13 @@ final class DataLossRecovery {
   }
 
   /**
-   * Returns whether a candidate may lack entries that this node acknowledged and lost. The other
-   * voters cannot be relied on to reject it, because it may count votes in an outdated membership.
+   * Returns whether a candidate has the readmission entry, and thus every entry that this node
+   * helped to commit. The other voters cannot be relied on to reject one that does not, because it
+   * may count votes in an outdated membership.
    */
-  private boolean mayLackLostEntries(long lastIndex, long lastTerm, long commit) {
-    if (catchUpIndex == 0) {
-      return mayBeReadmitted && commit > 0;
-    }
-    return lastTerm < catchUpTerm || lastTerm == catchUpTerm && lastIndex < catchUpIndex;
-  }
-
-  /** Returns whether this node has adopted an exact bootstrap ID, but has no log yet. */
-  private boolean isBootstrapping() {
-    return core.log().lastIndex() == 0 && core.founding().isOwn(core.founding().number());
+  private boolean includesReadmission(long lastIndex, long lastTerm) {
+    return catchUpIndex > 0
+        && (lastTerm > catchUpTerm || lastTerm == catchUpTerm && lastIndex >= catchUpIndex);
   }
 
   /** Records another node's last index or commit index, which may prove that it has data. */
@@ -124,7 +138,7 @@ final class DataLossRecovery {
   boolean mayAnswer(long leader, long assumedCommitIndex) {
     if (core.log().lastIndex() == 0 && core.vote() == leader) {
       electedTerm = core.term();
-      if (!mayBeReadmitted) {
+      if (bootstrapping) {
         core.endDataLossRecovery();
       }
     }
@@ -178,7 +192,7 @@ final class DataLossRecovery {
     if (m.forgotten() || nothingToForget || neverVoted) {
       catchUpIndex = Math.max(1, m.index());
       catchUpTerm = m.term();
-      mayBeReadmitted = true;
+      bootstrapping = false;
     } else {
       termWithoutReadmission = m.term();
     }
@@ -196,13 +210,8 @@ final class DataLossRecovery {
     }
   }
 
-  /**
-   * Returns whether this node has the first entry of a leader that it elected, or any entry if
-   * nothing is committed yet.
-   */
+  /** Returns whether this node has the first entry of a leader that it elected. */
   private boolean hasCaughtUpWithElectedLeader() {
-    return electedTerm == core.term()
-        && core.log().lastIndex() > 0
-        && (core.log().lastTerm() == electedTerm || core.log().committed() == 0);
+    return electedTerm == core.term() && core.log().lastTerm() == electedTerm;
   }
 }

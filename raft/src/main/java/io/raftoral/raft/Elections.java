@@ -308,8 +308,9 @@ final class Elections {
 
   /** Raises the term and asks for votes. */
   void campaign(boolean transfer) {
-    if (core.dataLossRecovery() != null) {
+    if (core.log().lastIndex() == 0) {
       core.founding().begin();
+      noteBootstrapVote();
     }
     core.becomeCandidate();
     long lastIndex = core.log().lastIndex();
@@ -390,6 +391,9 @@ final class Elections {
       if (core.dataLossRecovery() != null) {
         core.founding().learn(request.founding(), true);
       }
+      if (request.lastIndex() == 0) {
+        noteBootstrapVote();
+      }
       core.send(
           new Message.VoteResponse(
               core.id(), request.from(), core.term(), true, 0, 0, quietTicks()));
@@ -442,6 +446,13 @@ final class Elections {
     // Do not reset the timer: that could bind this node to the old leader again, and it would
     // refuse to vote.
     yieldUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
+  }
+
+  private void noteBootstrapVote() {
+    DataLossRecovery dataLossRecovery = core.dataLossRecovery();
+    if (dataLossRecovery != null) {
+      dataLossRecovery.noteBootstrapVote();
+    }
   }
 
   private boolean recoveryAllowsVoteFor(

@@ -57,8 +57,6 @@ final class RaftCore {
     this.tracer = tracer;
     this.term = hardState.term();
     this.vote = hardState.votedFor();
-    this.dataLossRecovery =
-        hardState.amnesic() ? new DataLossRecovery(this, hardState.founding()) : null;
     this.log =
         new RaftLog(
             this::violation,
@@ -66,6 +64,8 @@ final class RaftCore {
             config.appliedIndex(),
             config.maxCommittedSizePerReadyBytes(),
             config.asyncStorage());
+    this.dataLossRecovery =
+        hardState.amnesic() ? new DataLossRecovery(this, hardState.founding()) : null;
     // A new node, or one that is recovering from data loss and has no log, has no record of
     // having confirmed a lease, so it does not count as restarted.
     boolean restarted =
@@ -79,7 +79,7 @@ final class RaftCore {
     }
     // Start at a random ticket, so that responses from before a restart do not match new reads.
     this.readTicket = random.nextLong() >>> 1;
-    this.founding = new BootstrapLineage(this, hardState.founding(), readTicket);
+    this.founding = new BootstrapLineage(this, hardState, readTicket);
     this.role = new Follower(this, Message.NOBODY);
     if (log.lastTerm() > term && log.lastIndex() >= log.firstIndex()) {
       throw violation(
@@ -392,7 +392,7 @@ final class RaftCore {
 
   /** Returns the state to persist in addition to the log. */
   HardState hardState() {
-    return new HardState(term, storedVote(), log.committed(), founding.number());
+    return new HardState(term, storedVote(), log.committed(), storedBootstrapId());
   }
 
   /** Whether {@link #hardState()} would equal {@code other}. */
@@ -400,7 +400,11 @@ final class RaftCore {
     return other.term() == term
         && other.vote() == storedVote()
         && other.commit() == log.committed()
-        && other.founding() == founding.number();
+        && other.founding() == storedBootstrapId();
+  }
+
+  private long storedBootstrapId() {
+    return dataLossRecovery == null ? founding.number() : dataLossRecovery.storedBootstrapId();
   }
 
   private long storedVote() {

@@ -18,7 +18,8 @@ package io.raftoral.raft.message;
  * @param founding the bootstrap ID, which identifies the bootstrap of the group that the log
  *     descends from, or 0 if it is unknown. It consists of the bootstrap time in milliseconds since
  *     the Unix epoch, followed by {@link #FOUNDING_BITS} random bits. If those bits are 0, the time
- *     is only an upper bound
+ *     is only an upper bound. They are all 1 while the node awaits the result of a bootstrap
+ *     election
  */
 public record HardState(long term, long vote, long commit, long founding) {
   /** The number of random bits in a bootstrap ID. */
@@ -41,8 +42,8 @@ public record HardState(long term, long vote, long commit, long founding) {
   }
 
   /**
-   * Returns whether this node may have lost earlier votes and acknowledgements, and therefore does
-   * not vote.
+   * Returns whether this node may have lost earlier votes and acknowledgements, and therefore restricts
+   * its votes.
    */
   public boolean amnesic() {
     return vote < 0;

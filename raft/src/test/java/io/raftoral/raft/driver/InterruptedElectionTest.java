@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.message.Message;
+import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -91,6 +92,31 @@ class InterruptedElectionTest {
     cluster.lost = _ -> false;
 
     assertServes(cluster, "after the network has healed");
+  }
+
+  /** A log store that was written for release 0.1.0 keeps no bootstrap ID. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restartedVoterJoinsTheFirstLeader(boolean storeKeepsBootstrapId) {
+    TestCluster cluster = TestCluster.ofThree();
+    cluster.node(3).crash();
+    cluster.lost = m -> m instanceof Message.AppendRequest || m instanceof Message.Heartbeat;
+    Node leader = cluster.elect(1);
+    Node voter = cluster.node(2);
+    voter.crash();
+    TestDisk.LogImage log = voter.disk.image(TestCluster.GROUP);
+    if (!storeKeepsBootstrapId) {
+      log.persisted(new LogStore.LogWrite(TestCluster.GROUP, log.hardState().withFounding(0), null, List.of(), true));
+    }
+    voter.start();
+    cluster.lost = _ -> false;
+    leader.propose("one");
+    cluster.ticks(5);
+
+    assertThat(voter.machine().commands()).containsExactly("one");
+    assertThat(log.hardState().amnesic()).isFalse();
+    assertThat(log.hardState().founding())
+        .isEqualTo(leader.disk.image(TestCluster.GROUP).hardState().founding());
   }
 
   @Test

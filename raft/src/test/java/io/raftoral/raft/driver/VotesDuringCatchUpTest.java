@@ -4,15 +4,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.membership.ConfChange;
+import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.Message;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the votes of a node that has lost its data, and has been readmitted but has no log yet. It
  * forms a quorum with a replaced member, in the membership that this member still believes in.
  */
+@ParameterizedClass
+@EnumSource(VotesDuringCatchUpTest.ReplacedLog.class)
 class VotesDuringCatchUpTest {
+  /** What the replaced member has stored. */
+  enum ReplacedLog {
+    COMMITTED,
+    UNCOMMITTED,
+    /** An older release chose a bootstrap ID that looks like the mark of a bootstrap vote. */
+    UNCOMMITTED_WITH_RESERVED_ID,
+    EMPTY
+  }
+
+  @Parameter ReplacedLog replacedLog = ReplacedLog.COMMITTED;
+
   private final TestCluster cluster = new TestCluster(4, 3);
   private final Node leader = cluster.node(1);
   private final Node recovering = cluster.node(2);
@@ -21,9 +39,17 @@ class VotesDuringCatchUpTest {
 
   @BeforeEach
   void replaceOneMemberAndReadmitAnother() {
-    cluster.start().elect(leader.id).propose("ordered");
+    cluster.start().elect(leader.id);
+    switch (replacedLog) {
+      case COMMITTED -> {}
+      case UNCOMMITTED -> replaced.crash();
+      case UNCOMMITTED_WITH_RESERVED_ID -> restartOthersWithReservedId();
+      case EMPTY -> replaced.loseData();
+    }
+    leader.propose("ordered");
     cluster.ticks(2);
     replaced.crash();
+    assertThat(stored(replaced).commit() > 0).isEqualTo(replacedLog == ReplacedLog.COMMITTED);
     leader.change(ConfChange.simple(ConfChange.Kind.ADD_VOTER, replacement.id));
     cluster.ticks(5);
     leader.change(ConfChange.simple(ConfChange.Kind.REMOVE, replaced.id));
@@ -40,8 +66,28 @@ class VotesDuringCatchUpTest {
     recovering.start();
     cluster.ticks(5);
     assertThat(recovering.status().lastIndex()).isZero();
-    assertThat(recovering.disk.image(TestCluster.GROUP).hardState().founding())
-        .isEqualTo(leader.disk.image(TestCluster.GROUP).hardState().founding());
+    if (replacedLog != ReplacedLog.UNCOMMITTED_WITH_RESERVED_ID) {
+      assertThat(stored(recovering).founding()).isEqualTo(stored(leader).founding());
+    }
+  }
+
+  private static HardState stored(Node node) {
+    return node.disk.image(TestCluster.GROUP).hardState();
+  }
+
+  private void restartOthersWithReservedId() {
+    long id = stored(leader).founding() | (1L << HardState.FOUNDING_BITS) - 1;
+    for (Node node : List.of(leader, recovering, replaced)) {
+      node.crash();
+      node.disk.image(TestCluster.GROUP).persisted(
+          new LogStore.LogWrite(TestCluster.GROUP, stored(node).withFounding(id), null, List.of(), true));
+    }
+    leader.start();
+    recovering.start();
+    for (int ticks = 0; ticks < 10; ticks++) {
+      recovering.tick(); // A restarted node does not vote until any lease has expired.
+    }
+    cluster.elect(leader.id);
   }
 
   @Test
@@ -95,7 +141,7 @@ class VotesDuringCatchUpTest {
     leader.isolated = replacement.isolated = true;
     replaced.start();
     cluster.ticks(3 * TestCluster.ELECTION);
-    assertThat(replaced.leads()).as("a node without a committed write leads").isFalse();
+    assertThat(replaced.leads() || recovering.leads()).as("a node without a committed write leads").isFalse();
 
     leader.isolated = replacement.isolated = false;
     assertRecovers();
@@ -106,6 +152,6 @@ class VotesDuringCatchUpTest {
     cluster.elect().propose("shipped");
     cluster.ticks(15);
     assertThat(recovering.machine().commands()).containsExactly("ordered", "paid", "shipped");
-    assertThat(recovering.disk.image(TestCluster.GROUP).hardState().amnesic()).isFalse();
+    assertThat(stored(recovering).amnesic()).isFalse();
   }
 }
