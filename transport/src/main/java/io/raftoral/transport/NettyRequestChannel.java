@@ -26,6 +26,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,7 +42,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NettyRequestChannel extends DialedLink implements RequestChannel {
   /** The resolution of request timeouts. */
-  private static final int SWEEP_MS = 20;
+  private static final long MIN_SWEEP_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** Bounds how long a scheduled sweep keeps a closed channel in memory. */
+  private static final long MAX_SWEEP_DELAY_NS = TimeUnit.SECONDS.toNanos(2);
 
   /**
    * How long close() waits. A connection that does not close gracefully is forced closed before
@@ -68,7 +72,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   // Confined to the event loop.
   private final ArrayDeque<Pending> waiting = new ArrayDeque<>();
   private final Map<Long, Pending> sent = new LinkedHashMap<>();
-  private boolean sweeping;
+  private @Nullable ScheduledFuture<?> nextSweep;
+  private long nextSweepNs;
   private long lastId;
   private long incarnation;
   private int maxBodyBytes = Integer.MAX_VALUE;
@@ -206,8 +211,10 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   }
 
   private void drain() {
+    long nowNs = System.nanoTime();
     for (Pending next = submitted.poll(); next != null; next = submitted.poll()) {
       waiting.add(next);
+      sweepBy(next.deadlineNs(), nowNs);
     }
     if (closed.get()) {
       failAll(waiting, closedFailure(false));
@@ -216,7 +223,6 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     } else if (!waiting.isEmpty()) {
       dial();
     }
-    sweepLater();
   }
 
   private void write() {
@@ -352,18 +358,23 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
             reason, (reason == Reason.REFUSED ? "refused by " : "no connection to ") + why, false));
   }
 
-  private void sweepLater() {
-    if (!sweeping && !(waiting.isEmpty() && sent.isEmpty())) {
-      sweeping = true;
-      var ignored = loop.schedule(this::sweep, SWEEP_MS, TimeUnit.MILLISECONDS);
+  /** Ensures a sweep by a request's deadline. Requests share it, so most set no timer. */
+  private void sweepBy(long deadlineNs, long nowNs) {
+    long delayNs = Math.clamp(deadlineNs - nowNs, MIN_SWEEP_DELAY_NS, MAX_SWEEP_DELAY_NS);
+    if (nextSweep != null) {
+      if (nextSweepNs - nowNs <= delayNs) {
+        return;
+      }
+      nextSweep.cancel(false);
     }
+    nextSweep = loop.schedule(this::sweep, delayNs, TimeUnit.NANOSECONDS);
+    nextSweepNs = nowNs + delayNs;
   }
 
   private void sweep() {
-    sweeping = false;
+    nextSweep = null;
     failExpired(waiting.iterator(), false);
     failExpired(sent.values().iterator(), true);
-    sweepLater();
   }
 
   private void failExpired(Iterator<Pending> requests, boolean maybeExecuted) {
@@ -373,6 +384,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       if (nowNs - pending.deadlineNs() >= 0) {
         requests.remove();
         fail(pending, timedOut(pending, maybeExecuted));
+      } else {
+        sweepBy(pending.deadlineNs(), nowNs);
       }
     }
   }

@@ -189,6 +189,18 @@ class RequestTest {
     assertThat(unanswered).hasSize(1);
   }
 
+  @Test
+  void requestsTimeOutWhateverTheOrderOfTheirDeadlines() {
+    NettyRequestChannel channel = channel(node(UnaryOperator.identity(), unresponsiveHandler));
+    CompletableFuture<byte[]> patient = channel.request(new byte[1], Duration.ofHours(1));
+    CompletableFuture<byte[]> later = channel.request(new byte[1], Duration.ofMillis(150));
+    CompletableFuture<byte[]> sooner = channel.request(new byte[1], Duration.ofMillis(50));
+
+    assertThat(failure(sooner).reason()).isEqualTo(Reason.TIMED_OUT);
+    assertThat(failure(later).reason()).isEqualTo(Reason.TIMED_OUT);
+    assertThat(patient).isNotDone();
+  }
+
   /** Repeats a request until it has timed out after it was sent, rather than while connecting. */
   private void timeOutAfterSending(NettyRequestChannel channel) {
     await()

@@ -42,8 +42,8 @@ public record HardState(long term, long vote, long commit, long founding) {
   }
 
   /**
-   * Returns whether this node may have lost earlier votes and acknowledgements, and therefore restricts
-   * its votes.
+   * Returns whether this node may have lost earlier votes and acknowledgements, and therefore
+   * restricts its votes.
    */
   public boolean amnesic() {
     return vote < 0;

@@ -106,7 +106,9 @@ class InterruptedElectionTest {
     voter.crash();
     TestDisk.LogImage log = voter.disk.image(TestCluster.GROUP);
     if (!storeKeepsBootstrapId) {
-      log.persisted(new LogStore.LogWrite(TestCluster.GROUP, log.hardState().withFounding(0), null, List.of(), true));
+      log.persisted(
+          new LogStore.LogWrite(
+              TestCluster.GROUP, log.hardState().withFounding(0), null, List.of(), true));
     }
     voter.start();
     cluster.lost = _ -> false;

@@ -79,8 +79,11 @@ class VotesDuringCatchUpTest {
     long id = stored(leader).founding() | (1L << HardState.FOUNDING_BITS) - 1;
     for (Node node : List.of(leader, recovering, replaced)) {
       node.crash();
-      node.disk.image(TestCluster.GROUP).persisted(
-          new LogStore.LogWrite(TestCluster.GROUP, stored(node).withFounding(id), null, List.of(), true));
+      node.disk
+          .image(TestCluster.GROUP)
+          .persisted(
+              new LogStore.LogWrite(
+                  TestCluster.GROUP, stored(node).withFounding(id), null, List.of(), true));
     }
     leader.start();
     recovering.start();
@@ -141,7 +144,9 @@ class VotesDuringCatchUpTest {
     leader.isolated = replacement.isolated = true;
     replaced.start();
     cluster.ticks(3 * TestCluster.ELECTION);
-    assertThat(replaced.leads() || recovering.leads()).as("a node without a committed write leads").isFalse();
+    assertThat(replaced.leads() || recovering.leads())
+        .as("a node without a committed write leads")
+        .isFalse();
 
     leader.isolated = replacement.isolated = false;
     assertRecovers();
