@@ -398,6 +398,7 @@
     <version.lincheck>3.7</version.lincheck>
     <version.mariadb>3.5.11</version.mariadb>
     <version.micrometer>1.17.2</version.micrometer>
+    <version.mysql>9.4.0</version.mysql>
     <version.netty>4.2.20.Final</version.netty>
     <version.nullaway>0.14.3</version.nullaway>
     <version.picocli>4.7.7</version.picocli>
@@ -479,6 +480,10 @@
       <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId><version>${version.jackson}</version></dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>${version.h2}</version></dependency>
       <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><version>${version.hikaricp}</version></dependency>
+      <dependency>
+        <groupId>com.mysql</groupId><artifactId>mysql-connector-j</artifactId><version>${version.mysql}</version>
+        <exclusions><exclusion><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></exclusion></exclusions>
+      </dependency>
       <dependency><groupId>org.mariadb.jdbc</groupId><artifactId>mariadb-java-client</artifactId><version>${version.mariadb}</version></dependency>
       <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>${version.postgresql}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${version.picocli}</version></dependency>

@@ -1,12 +1,19 @@
 package io.raftoral.transactions;
 
+import java.util.concurrent.ConcurrentHashMap;
+import io.raftoral.transactions.jdbc.Dialects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Callable;
+import java.sql.Statement;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
+
+
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
+
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,30 +26,68 @@ import org.jspecify.annotations.Nullable;
  * connection from the pool. See decision 0112.
  */
 final class StatementCanceller {
-  /** A driver's connection type, and the chain of calls that cancels its statement. */
-  private record Driver(Class<?> connectionType, List<Method> calls) {}
+  /** Prepares the cancellation of a physical connection's statement. */
+private interface Driver {
+Callable<?> prepare(Object connection) throws ReflectiveOperationException;
+}
 
-  private static final List<Driver> DRIVERS =
-      Stream.concat(
-              find("org.postgresql.core.BaseConnection", "getQueryExecutor", "sendQueryCancel"),
-              find("org.mariadb.jdbc.Connection", "cancelCurrentQuery"))
-          .toList();
+private static final long CLIENT_CHECK_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  private StatementCanceller() {}
+/** The installed drivers, by connection type. */
+private static final Map<Class<?>, Driver> DRIVERS = new LinkedHashMap<>();
 
-  private static Stream<Driver> find(String connectionType, String... methods) {
-    try {
-      Class<?> type =
-          Class.forName(connectionType, false, StatementCanceller.class.getClassLoader());
-      List<Method> calls = new ArrayList<>();
-      for (String name : methods) {
-        calls.add((calls.isEmpty() ? type : calls.getLast().getReturnType()).getMethod(name));
-      }
-      return Stream.of(new Driver(type, calls));
-    } catch (ReflectiveOperationException | LinkageError absent) {
-      return Stream.empty();
-    }
-  }
+static {
+register("org.postgresql.core.BaseConnection", connection -> () -> call(call(connection, "getQueryExecutor"), "sendQueryCancel"));
+register("org.mariadb.jdbc.Connection", connection -> () -> call(connection, "cancelCurrentQuery"));
+register("com.mysql.cj.jdbc.ConnectionImpl", StatementCanceller::prepareKill);
+}
+
+/** Until when each PostgreSQL database is asked to watch for closed sockets, by URL. */
+private static final Map<String, Long> CLIENT_CHECKS = new ConcurrentHashMap<>();
+
+private StatementCanceller() {}
+
+private static void register(String connectionType, Driver driver) {
+try {
+DRIVERS.put(Class.forName(connectionType, false, StatementCanceller.class.getClassLoader()), driver);
+} catch (ClassNotFoundException | LinkageError absent) {
+// The application uses another driver.
+}
+}
+
+private static Object call(Object target, String method) throws ReflectiveOperationException {
+return target.getClass().getMethod(method).invoke(target);
+}
+
+/** Connector/J has no such method, and forgets its session when the socket closes. */
+private static Callable<?> prepareKill(Object connection) throws ReflectiveOperationException {
+Object id = call(connection, "getId");
+Object host = call(call(connection, "getSession"), "getHostInfo");
+return () -> {
+Method connect = connection.getClass().getMethod("getInstance", host.getClass());
+try (Connection other = (Connection) connect.invoke(null, host); Statement statement = other.createStatement()) {
+return statement.execute("KILL QUERY " + id);
+}
+};
+}
+
+/**
+* PgBouncer ignores the cancellation of a client that has disconnected, so the server must notice the closed socket itself. That costs a round trip, and is requested only after an interrupt.
+*/
+private static void requestClientCheck(Connection connection, String url) throws SQLException {
+CLIENT_CHECKS.values().removeIf(untilNanos -> untilNanos - System.nanoTime() < 0);
+if (!CLIENT_CHECKS.containsKey(url)) { return; }
+try (Statement statement = connection.createStatement()) {
+try {
+statement.execute("SAVEPOINT raftoral; SET LOCAL client_connection_check_interval = 500; RELEASE SAVEPOINT raftoral");
+} catch (SQLException failed) {
+if (connection.isClosed()) { throw failed; }
+// Older servers and those on Windows lack the setting.
+CLIENT_CHECKS.remove(url);
+statement.execute("ROLLBACK TO SAVEPOINT raftoral; RELEASE SAVEPOINT raftoral");
+}
+}
+}
 
   /** Returns a body that cancels its statement if an interrupt closes the connection. */
   static <T extends @Nullable Object, E extends Exception> TransactionBody<T, E> around(
@@ -57,7 +102,9 @@ final class StatementCanceller {
   static <T extends @Nullable Object, E extends Exception> TransactionBody<T, E> around(
       TransactionBody<T, E> body, BooleanSupplier isCommitting) {
     return connection -> {
-      // A pool detaches a broken connection, so it must be unwrapped in advance.
+      String url = Dialects.isPostgres(connection) ? connection.getMetaData().getURL() : null;
+if (url != null) { requestClientCheck(connection, url); }
+// A pool detaches a broken connection, so it must be unwrapped in advance.
       Runnable cancel = prepare(connection);
       try {
         return body.run(connection);
@@ -65,37 +112,37 @@ final class StatementCanceller {
         if (cancel != null
             && Thread.currentThread().isInterrupted()
             && !isCommitting.getAsBoolean()) {
-          cancel.run();
+          if (url != null) { CLIENT_CHECKS.put(url, System.nanoTime() + CLIENT_CHECK_NANOS); }
+cancel.run();
         }
       }
     };
   }
 
   private static @Nullable Runnable prepare(Connection connection) {
-    try {
-      for (Driver driver : DRIVERS) {
-        if (connection.isWrapperFor(driver.connectionType())) {
-          Connection physical = (Connection) connection.unwrap(driver.connectionType());
-          // The interrupt would also close the socket of the cancellation.
-          return () -> Thread.startVirtualThread(() -> cancelIfClosed(driver, physical));
-        }
-      }
-    } catch (SQLException | RuntimeException opaque) {
+try {
+for (Map.Entry<Class<?>, Driver> driver : DRIVERS.entrySet()) {
+if (connection.isWrapperFor(driver.getKey())) {
+Connection physical = (Connection) connection.unwrap(driver.getKey());
+Callable<?> cancel = driver.getValue().prepare(physical);
+
+// The interrupt would also close the socket of the cancellation.
+return () -> Thread.startVirtualThread(() -> cancelIfClosed(cancel, physical));
+}
+}
+    } catch (SQLException | ReflectiveOperationException | RuntimeException opaque) {
       Transactions.LOG.debug("a connection does not reveal its driver", opaque);
     }
     return null;
   }
 
-  private static void cancelIfClosed(Driver driver, Connection physical) {
+  private static void cancelIfClosed(Callable<?> cancel, Connection physical) {
     try {
       // An open connection may serve another transaction by now.
       if (physical.isClosed()) {
-        Object target = physical;
-        for (Method call : driver.calls()) {
-          target = call.invoke(target);
-        }
+        cancel.call();
       }
-    } catch (SQLException | ReflectiveOperationException failed) {
+    } catch (Exception failed) {
       Transactions.LOG.debug("a statement was not cancelled; its session may have ended", failed);
     }
   }

@@ -2,9 +2,10 @@ package io.raftoral.transactions;
 
 import io.raftoral.transport.testing.DatabaseServer;
 
+/** Uses Connector/J; the other MySQL tests use MariaDB's driver. */
 class MySqlOnceIT extends InnoDbOnceContract {
   MySqlOnceIT() {
-    super(DatabaseServer.mySql());
+    super(DatabaseServer.mySql("mysql"));
   }
 
   /** MySQL's statement timeout applies only to queries, so this sets its lock timeout. */
