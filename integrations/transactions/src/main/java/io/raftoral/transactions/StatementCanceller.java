@@ -1,19 +1,16 @@
 package io.raftoral.transactions;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.raftoral.transactions.jdbc.Dialects;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Callable;
-import java.sql.Statement;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
-
-
+import java.sql.Statement;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,67 +24,78 @@ import org.jspecify.annotations.Nullable;
  */
 final class StatementCanceller {
   /** Prepares the cancellation of a physical connection's statement. */
-private interface Driver {
-Callable<?> prepare(Object connection) throws ReflectiveOperationException;
-}
+  private interface Driver {
+    Callable<?> prepare(Object connection) throws ReflectiveOperationException;
+  }
 
-private static final long CLIENT_CHECK_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long CLIENT_CHECK_NANOS = TimeUnit.HOURS.toNanos(1);
 
-/** The installed drivers, by connection type. */
-private static final Map<Class<?>, Driver> DRIVERS = new LinkedHashMap<>();
+  /** The installed drivers, by connection type. */
+  private static final Map<Class<?>, Driver> DRIVERS = new LinkedHashMap<>();
 
-static {
-register("org.postgresql.core.BaseConnection", connection -> () -> call(call(connection, "getQueryExecutor"), "sendQueryCancel"));
-register("org.mariadb.jdbc.Connection", connection -> () -> call(connection, "cancelCurrentQuery"));
-register("com.mysql.cj.jdbc.ConnectionImpl", StatementCanceller::prepareKill);
-}
+  static {
+    register(
+        "org.postgresql.core.BaseConnection",
+        connection -> () -> call(call(connection, "getQueryExecutor"), "sendQueryCancel"));
+    register(
+        "org.mariadb.jdbc.Connection", connection -> () -> call(connection, "cancelCurrentQuery"));
+    register("com.mysql.cj.jdbc.ConnectionImpl", StatementCanceller::prepareKill);
+  }
 
-/** Until when each PostgreSQL database is asked to watch for closed sockets, by URL. */
-private static final Map<String, Long> CLIENT_CHECKS = new ConcurrentHashMap<>();
+  /** Until when each PostgreSQL database is asked to watch for closed sockets, by URL. */
+  private static final Map<String, Long> CLIENT_CHECKS = new ConcurrentHashMap<>();
 
-private StatementCanceller() {}
+  private StatementCanceller() {}
 
-private static void register(String connectionType, Driver driver) {
-try {
-DRIVERS.put(Class.forName(connectionType, false, StatementCanceller.class.getClassLoader()), driver);
-} catch (ClassNotFoundException | LinkageError absent) {
-// The application uses another driver.
-}
-}
+  private static void register(String connectionType, Driver driver) {
+    try {
+      DRIVERS.put(
+          Class.forName(connectionType, false, StatementCanceller.class.getClassLoader()), driver);
+    } catch (ClassNotFoundException | LinkageError absent) {
+      // The application uses another driver.
+    }
+  }
 
-private static Object call(Object target, String method) throws ReflectiveOperationException {
-return target.getClass().getMethod(method).invoke(target);
-}
+  private static Object call(Object target, String method) throws ReflectiveOperationException {
+    return target.getClass().getMethod(method).invoke(target);
+  }
 
-/** Connector/J has no such method, and forgets its session when the socket closes. */
-private static Callable<?> prepareKill(Object connection) throws ReflectiveOperationException {
-Object id = call(connection, "getId");
-Object host = call(call(connection, "getSession"), "getHostInfo");
-return () -> {
-Method connect = connection.getClass().getMethod("getInstance", host.getClass());
-try (Connection other = (Connection) connect.invoke(null, host); Statement statement = other.createStatement()) {
-return statement.execute("KILL QUERY " + id);
-}
-};
-}
+  /** Connector/J has no such method, and forgets its session when the socket closes. */
+  private static Callable<?> prepareKill(Object connection) throws ReflectiveOperationException {
+    Object id = call(connection, "getId");
+    Object host = call(call(connection, "getSession"), "getHostInfo");
+    return () -> {
+      Method connect = connection.getClass().getMethod("getInstance", host.getClass());
+      try (Connection other = (Connection) connect.invoke(null, host);
+          Statement statement = other.createStatement()) {
+        return statement.execute("KILL QUERY " + id);
+      }
+    };
+  }
 
-/**
-* PgBouncer ignores the cancellation of a client that has disconnected, so the server must notice the closed socket itself. That costs a round trip, and is requested only after an interrupt.
-*/
-private static void requestClientCheck(Connection connection, String url) throws SQLException {
-CLIENT_CHECKS.values().removeIf(untilNanos -> untilNanos - System.nanoTime() < 0);
-if (!CLIENT_CHECKS.containsKey(url)) { return; }
-try (Statement statement = connection.createStatement()) {
-try {
-statement.execute("SAVEPOINT raftoral; SET LOCAL client_connection_check_interval = 500; RELEASE SAVEPOINT raftoral");
-} catch (SQLException failed) {
-if (connection.isClosed()) { throw failed; }
-// Older servers and those on Windows lack the setting.
-CLIENT_CHECKS.remove(url);
-statement.execute("ROLLBACK TO SAVEPOINT raftoral; RELEASE SAVEPOINT raftoral");
-}
-}
-}
+  /**
+   * PgBouncer ignores the cancellation of a client that has disconnected, so the server must notice
+   * the closed socket itself. That costs a round trip, and is requested only after an interrupt.
+   */
+  private static void requestClientCheck(Connection connection, String url) throws SQLException {
+    CLIENT_CHECKS.values().removeIf(untilNanos -> untilNanos - System.nanoTime() < 0);
+    if (!CLIENT_CHECKS.containsKey(url)) {
+      return;
+    }
+    try (Statement statement = connection.createStatement()) {
+      try {
+        statement.execute(
+            "SAVEPOINT raftoral; SET LOCAL client_connection_check_interval = 500; RELEASE SAVEPOINT raftoral");
+      } catch (SQLException failed) {
+        if (connection.isClosed()) {
+          throw failed;
+        }
+        // Older servers and those on Windows lack the setting.
+        CLIENT_CHECKS.remove(url);
+        statement.execute("ROLLBACK TO SAVEPOINT raftoral; RELEASE SAVEPOINT raftoral");
+      }
+    }
+  }
 
   /** Returns a body that cancels its statement if an interrupt closes the connection. */
   static <T extends @Nullable Object, E extends Exception> TransactionBody<T, E> around(
@@ -103,8 +111,10 @@ statement.execute("ROLLBACK TO SAVEPOINT raftoral; RELEASE SAVEPOINT raftoral");
       TransactionBody<T, E> body, BooleanSupplier isCommitting) {
     return connection -> {
       String url = Dialects.isPostgres(connection) ? connection.getMetaData().getURL() : null;
-if (url != null) { requestClientCheck(connection, url); }
-// A pool detaches a broken connection, so it must be unwrapped in advance.
+      if (url != null) {
+        requestClientCheck(connection, url);
+      }
+      // A pool detaches a broken connection, so it must be unwrapped in advance.
       Runnable cancel = prepare(connection);
       try {
         return body.run(connection);
@@ -112,24 +122,26 @@ if (url != null) { requestClientCheck(connection, url); }
         if (cancel != null
             && Thread.currentThread().isInterrupted()
             && !isCommitting.getAsBoolean()) {
-          if (url != null) { CLIENT_CHECKS.put(url, System.nanoTime() + CLIENT_CHECK_NANOS); }
-cancel.run();
+          if (url != null) {
+            CLIENT_CHECKS.put(url, System.nanoTime() + CLIENT_CHECK_NANOS);
+          }
+          cancel.run();
         }
       }
     };
   }
 
   private static @Nullable Runnable prepare(Connection connection) {
-try {
-for (Map.Entry<Class<?>, Driver> driver : DRIVERS.entrySet()) {
-if (connection.isWrapperFor(driver.getKey())) {
-Connection physical = (Connection) connection.unwrap(driver.getKey());
-Callable<?> cancel = driver.getValue().prepare(physical);
+    try {
+      for (Map.Entry<Class<?>, Driver> driver : DRIVERS.entrySet()) {
+        if (connection.isWrapperFor(driver.getKey())) {
+          Connection physical = (Connection) connection.unwrap(driver.getKey());
+          Callable<?> cancel = driver.getValue().prepare(physical);
 
-// The interrupt would also close the socket of the cancellation.
-return () -> Thread.startVirtualThread(() -> cancelIfClosed(cancel, physical));
-}
-}
+          // The interrupt would also close the socket of the cancellation.
+          return () -> Thread.startVirtualThread(() -> cancelIfClosed(cancel, physical));
+        }
+      }
     } catch (SQLException | ReflectiveOperationException | RuntimeException opaque) {
       Transactions.LOG.debug("a connection does not reveal its driver", opaque);
     }

@@ -1,8 +1,7 @@
 package io.raftoral.transactions;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.concurrent.FutureTask;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -165,31 +165,43 @@ class PostgresPgBouncerTest {
     }
   }
 
-@Test
-void repeatedTimeoutsDoNotAccumulateSessions() throws Exception {
-database.execute("CREATE TABLE stock (n int)", "INSERT INTO stock VALUES (0)");
-try (Connection lockHolder = pool.getConnection()) {
-lockHolder.setAutoCommit(false);
-Database.update(lockHolder, "UPDATE stock SET n = 100");
-for (int attempt = 1; attempt <= 3; attempt++) {
-String update = "UPDATE stock SET n = -" + attempt;
-var effect = OnceContract.effect("shop/stock/1/" + attempt, false);
-FutureTask<Integer> step = new FutureTask<>(() -> transactions.step(effect, Integer.class, connection -> { Database.update(connection, update); return 1; }));
-Thread thread = Thread.startVirtualThread(step);
-await().atMost(Duration.ofMinutes(1)).until(() -> waitingSessions(update) == 1);
-thread.interrupt();
-assertThatThrownBy(step::get).hasCauseInstanceOf(TransactionFailedException.class);
-}
-await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(waitingSessions("UPDATE stock%")).isLessThanOrEqualTo(1));
-lockHolder.commit();
-}
-assertThat(database.number("SELECT n FROM stock")).isEqualTo(100);
-aBodyRaisesTheIsolationOfItsOwnTransactionOnly();
-}
+  @Test
+  void repeatedTimeoutsDoNotAccumulateSessions() throws Exception {
+    database.execute("CREATE TABLE stock (n int)", "INSERT INTO stock VALUES (0)");
+    try (Connection lockHolder = pool.getConnection()) {
+      lockHolder.setAutoCommit(false);
+      Database.update(lockHolder, "UPDATE stock SET n = 100");
+      for (int attempt = 1; attempt <= 3; attempt++) {
+        String update = "UPDATE stock SET n = -" + attempt;
+        var effect = OnceContract.effect("shop/stock/1/" + attempt, false);
+        FutureTask<Integer> step =
+            new FutureTask<>(
+                () ->
+                    transactions.step(
+                        effect,
+                        Integer.class,
+                        connection -> {
+                          Database.update(connection, update);
+                          return 1;
+                        }));
+        Thread thread = Thread.startVirtualThread(step);
+        await().atMost(Duration.ofMinutes(1)).until(() -> waitingSessions(update) == 1);
+        thread.interrupt();
+        assertThatThrownBy(step::get).hasCauseInstanceOf(TransactionFailedException.class);
+      }
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> assertThat(waitingSessions("UPDATE stock%")).isLessThanOrEqualTo(1));
+      lockHolder.commit();
+    }
+    assertThat(database.number("SELECT n FROM stock")).isEqualTo(100);
+    aBodyRaisesTheIsolationOfItsOwnTransactionOnly();
+  }
 
-private long waitingSessions(String statement) {
-return database.number("SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '" + statement + "'");
-}
-
-
+  private long waitingSessions(String statement) {
+    return database.number(
+        "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '"
+            + statement
+            + "'");
+  }
 }

@@ -109,11 +109,11 @@ public final class DatabaseServer implements AutoCloseable {
 
   /** MySQL, from the directory in {@code RAFTORAL_MYSQL}: Debian's {@code mysqld} is MariaDB. */
   public static DatabaseServer mySql() {
-return mySql("mariadb");
-}
+    return mySql("mariadb");
+  }
 
-/** MySQL through the driver of a URL scheme: "mariadb", or "mysql" for Connector/J. */
-public static DatabaseServer mySql(String scheme) {
+  /** MySQL through the driver of a URL scheme: "mariadb", or "mysql" for Connector/J. */
+  public static DatabaseServer mySql(String scheme) {
     String home = System.getenv("RAFTORAL_MYSQL");
     if (home == null) {
       return abort("MySQL is not installed: set RAFTORAL_MYSQL to its directory");

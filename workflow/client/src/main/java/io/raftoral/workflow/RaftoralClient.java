@@ -490,7 +490,9 @@ public interface RaftoralClient extends AutoCloseable {
    *   <li>The step is {@code AT_MOST_ONCE}.
    *   <li>The retry would repeat a successful or interrupted step of another branch.
    *   <li>The run's parent or another ancestor has continued since it received the failure, even if
-   *       it only waits or has returned. Recover that ancestor instead.
+   *       it only waits or has returned. Recover that ancestor instead. As an exception, a batch
+   *       with several children of this type may await the others or return; it must not repeat
+   *       failed items.
    *   <li>One of the run's children has been cancelled or terminated.
    *   <li>The run was terminated or cancelled. As an exception, you can retry a cancelled run's
    *       last compensation if it failed.

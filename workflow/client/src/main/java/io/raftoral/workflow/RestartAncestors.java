@@ -12,16 +12,23 @@ import org.jspecify.annotations.Nullable;
  * was resumed, so it may repeat the run's work, or may already have refunded it.
  */
 final class RestartAncestors {
+  private static final int MAX_READ_SIBLINGS = 20;
+
   private RestartAncestors() {}
 
-  /** Describes the nearest such ancestor; empty if there is none. */
-  static String findConflict(RaftoralClient client, RunDescription run) {
+  /**
+   * Describes the nearest such ancestor; empty if there is none.
+   *
+   * @param strict whether to include ancestors that probably leave the failure to an operator
+   */
+  static String findConflict(RaftoralClient client, RunDescription run, boolean strict) {
     if (run.summary().status() == RunStatus.COMPLETED) {
       return "";
     }
     // Reused IDs can form a cycle.
     Set<String> visited = new HashSet<>();
     RunDescription child = run;
+    boolean inBatch = false;
     while (child.summary().endedAt() != null
         && !child.parent().isEmpty()
         && visited.add(child.parent())) {
@@ -35,10 +42,24 @@ final class RestartAncestors {
         parent = describeIfRetained(client, child.parent(), parentRunAtEnd(client, child));
         journal = parent == null ? journal : read(client, parent);
       }
-      if (parent == null || !journal.mentionsChild(id) || journal.compensatesWithChild(id)) {
+      if (parent == null || !journal.mentionsChild(id)) {
         break;
       }
-      String reaction = reaction(parent, journal, child.summary());
+      RunStatus status = child.summary().status();
+      // The result of a batch may list its failures.
+      boolean hidesFailure =
+          !inBatch && (status == RunStatus.COMPLETED || status == RunStatus.CONTINUED_AS_NEW);
+      long received =
+          hidesFailure ? Long.MAX_VALUE : journal.childEnds.getOrDefault(id, Long.MAX_VALUE);
+      inBatch =
+          inBatch
+              || (!strict
+                  && received != Long.MAX_VALUE
+                  && isBatch(client, journal, child.summary()));
+      String reaction =
+          journal.compensatesWithChild(id)
+              ? compensationReaction(journal, id, received, strict)
+              : reaction(parent, journal, received, inBatch);
       if (!reaction.isEmpty()) {
         return String.format(
             Locale.ROOT,
@@ -47,16 +68,38 @@ final class RestartAncestors {
             child.parent(),
             reaction);
       }
+      if (journal.compensatesWithChild(id)) {
+        break;
+      }
       child = parent;
     }
     return "";
   }
 
-  private static String reaction(RunDescription parent, RestartJournal journal, RunSummary child) {
-    long received =
-        child.status() == RunStatus.COMPLETED || child.status() == RunStatus.CONTINUED_AS_NEW
-            ? Long.MAX_VALUE
-            : journal.childEnds.getOrDefault(child.workflowId(), Long.MAX_VALUE);
+  /** Whether a child is one of several of its type, which are not alternatives. */
+  private static boolean isBatch(RaftoralClient client, RestartJournal parent, RunSummary child) {
+    return !parent.hasAlternatives
+        && parent
+            .siblingsOf(child.workflowId())
+            .limit(MAX_READ_SIBLINGS)
+            .map(id -> describeIfRetained(client, id, 0))
+            // Successful items may have been deleted already.
+            .anyMatch(sibling -> sibling == null || sibling.summary().type().equals(child.type()));
+  }
+
+  private static String compensationReaction(
+      RestartJournal journal, String child, long received, boolean strict) {
+    if (journal.hasFallback(child, received)) {
+      return "has continued its compensation since the failure at position " + received;
+    }
+    // A wait for a message leaves no entry, so it may be inside the compensation or after its saga.
+    return strict && journal.end.isEmpty() && received != Long.MAX_VALUE
+        ? "is still open, and its compensation may have caught the failure"
+        : "";
+  }
+
+  private static String reaction(
+      RunDescription parent, RestartJournal journal, long received, boolean inBatch) {
     for (Step step : journal.steps) {
       if (step.position > received || journal.compensatesAfter(step, received)) {
         return "has continued with " + step;
@@ -67,9 +110,16 @@ final class RestartAncestors {
     }
     // Waiting for a message leaves no entry, so an open run has continued unless it is blocked.
     boolean blockedByFailure = parent.problem() != null && journal.lastWait <= received;
-    return received == Long.MAX_VALUE || blockedByFailure
+    boolean onlyCollects = inBatch && (!journal.end.isEmpty() || awaitsOnlyChildren(parent));
+    return received == Long.MAX_VALUE || blockedByFailure || onlyCollects
         ? ""
         : "has continued since it received the failure at position " + received;
+  }
+
+  private static boolean awaitsOnlyChildren(RunDescription run) {
+    return !run.activities().isEmpty()
+        && run.activities().stream()
+            .allMatch(each -> each.kind().equals("child") || each.kind().equals("branches"));
   }
 
   /** Returns the parent's run that was open when the child ended; 0 stands for the latest. */

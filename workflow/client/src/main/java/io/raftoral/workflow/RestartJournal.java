@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,6 +151,12 @@ final class RestartJournal {
   private final Set<Step> retriedAttempts = new HashSet<>();
   private long count;
 
+  /** Whether the code has forked branches of which it needs only one. */
+  boolean hasAlternatives;
+
+  /** The timers that compensations are waiting for, by branch. */
+  private final Map<String, Step> compensationTimers = new HashMap<>();
+
   /** Reads the journal of a run; 0 stands for the latest. */
   static RestartJournal read(RaftoralClient client, String id, long run) {
     RestartJournal journal = new RestartJournal();
@@ -182,6 +189,11 @@ final class RestartJournal {
     RestartFacts facts = HistoryFacts.of(location, entry.value(), pageFacts);
     // A branch with its own journal counts from 1 again, and is kept or dropped with its fork.
     long position = entry.position() == ++count ? count : path(location)[0];
+    if (entry.kind().equals("timer-set") && facts.hasCompensation()) {
+      compensationTimers.put(branch, new Step(entry, facts, position));
+    } else if (entry.kind().equals("timer-fired") || !facts.hasCompensation()) {
+      compensationTimers.remove(branch);
+    }
     switch (entry.kind()) {
       case "completed", "failed", "cancelled", "terminated", "timed-out", "continued-as-new" -> {
         end = entry.kind();
@@ -194,6 +206,7 @@ final class RestartJournal {
         return;
       }
       case "signal", "update" -> messages.put(location + ".0.", entry.kind());
+      case "fork-any", "fork-race" -> hasAlternatives = true;
       case "cancel" -> {
         lastCancel = Math.max(lastCancel, position);
         if (facts.getEffectMayHaveBegun()) {
@@ -370,6 +383,31 @@ final class RestartJournal {
         && (step == start
             || !step.facts.getCompensation().equals(start.facts.getCompensation())
             || follows(start, step));
+  }
+
+  /** Whether the compensation that started a child has taken a step since a position, or sleeps. */
+  boolean hasFallback(String child, long position) {
+    Step start = children.get(child);
+    return start != null
+        && Stream.concat(steps.stream(), compensationTimers.values().stream())
+            .anyMatch(
+                step ->
+                    step.position > position
+                        && step.facts.getCompensation().equals(start.facts.getCompensation())
+                        && follows(step, start));
+  }
+
+  /** Returns the other children, except those whose failure may have caused this one's start. */
+  Stream<String> siblingsOf(String child) {
+    Step start = children.get(child);
+    return steps.reversed().stream()
+        .filter(
+            step ->
+                start != null
+                    && step.kind.equals("child-start")
+                    && !step.name.equals(child)
+                    && (step.childFailedAt == 0 || step.childFailedAt >= start.position))
+        .map(step -> step.name);
   }
 
   boolean mentionsChild(String id) {

@@ -121,7 +121,7 @@ final class RestartPoint {
 
   /** Returns the risk that does not refuse the restart; empty if there is none. */
   private String warning(RaftoralClient client, RunDescription run) {
-    String conflict = RestartAncestors.findConflict(client, run);
+    String conflict = RestartAncestors.findConflict(client, run, true);
     String newKey = newKeyWarning(client, run.summary());
     return conflict.isEmpty()
         ? newKey
@@ -236,10 +236,9 @@ final class RestartPoint {
       }
       point.checkChildren(client);
       point.checkParent(client, run, true);
-      String conflict = RestartAncestors.findConflict(client, run);
       // A failed refund is still owed, whatever the ancestors have done since.
-      if (!conflict.isEmpty() && !point.cause.facts.hasCompensation()) {
-        point.doubt(true, conflict + ", so recover that workflow instead");
+      if (!point.cause.facts.hasCompensation()) {
+        point.checkAncestors(client, run);
       }
     }
     if (!point.doubt.isEmpty()) {
@@ -531,6 +530,20 @@ final class RestartPoint {
                     .anyMatch(each -> each.state == State.FAILED && each.unsettled);
         step.state = State.UNDONE;
       }
+    }
+  }
+
+  private void checkAncestors(RaftoralClient client, RunDescription run) {
+    String risk = RestartAncestors.findConflict(client, run, true);
+    String conflict = risk.isEmpty() ? "" : RestartAncestors.findConflict(client, run, false);
+    if (!conflict.isEmpty()) {
+      doubt(true, conflict + ", so recover that workflow instead");
+    } else if (!risk.isEmpty() && doubt.isEmpty()) {
+      QueuedLog.of(RestartPoint.class)
+          .warn(
+              "a retry of workflow \"{}\" assumes that nothing else repeats its work, although {}",
+              run.summary().workflowId(),
+              risk);
     }
   }
 

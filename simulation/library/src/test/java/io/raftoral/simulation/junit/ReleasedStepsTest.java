@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Verified;
@@ -20,6 +21,11 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 
 /** Correct programs that resemble a corrected wrong result. They also pass on release 0.7.0. */
 class ReleasedStepsTest {
@@ -126,5 +132,86 @@ class ReleasedStepsTest {
               return name;
             })
         .call();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3_600})
+  void anItemOfAFinishedOrOpenBatchIsRetriedWithItsKey(int otherSeconds) {
+    var item =
+        WorkflowType.of(
+                "item",
+                1,
+                Integer.class,
+                String.class,
+                (context, seconds) -> {
+                  context.sleep(Duration.ofSeconds(seconds));
+                  return seconds > 0
+                      ? ""
+                      : context
+                          .sideEffect(
+                              "charge",
+                              String.class,
+                              effect -> {
+                                calls.add(effect.operationKey());
+                                if (calls.size() == 1) {
+                                  throw new IOException("no reply");
+                                }
+                                return "paid";
+                              })
+                          .call();
+                })
+            .withEdition(2);
+    var batch =
+        WorkflowType.of(
+                "batch",
+                1,
+                String.class,
+                String.class,
+                (context, _) ->
+                    context
+                        .all(
+                            List.of(0, otherSeconds),
+                            seconds -> {
+                              try {
+                                return context
+                                    .startChild(item, "item-" + seconds, seconds)
+                                    .result();
+                              } catch (RuntimeException _) {
+                                return "failed";
+                              }
+                            })
+                        .toString())
+            .withEdition(2);
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(item, batch).open()) {
+      var _ = cluster.start(batch, "batch", "");
+      cluster.advance(Duration.ofMinutes(1));
+      cluster.client().retryStep("item-0", "");
+      cluster.advance(Duration.ofMinutes(1));
+      assertThat(cluster.describe("item-0").summary().status()).isEqualTo(RunStatus.COMPLETED);
+      assertThat(calls).hasSize(2).containsOnly(calls.getFirst());
+    }
+  }
+
+  sealed interface Event {}
+
+  record Seen(@JsonDeserialize(using = WholeSeconds.class) long at) implements Event {}
+
+  static final class WholeSeconds extends ValueDeserializer<Long> {
+    @Override
+    public Long deserialize(JsonParser parser, DeserializationContext context) {
+      return parser.getLongValue();
+    }
+  }
+
+  @Test
+  void anApplicationsDeserializerMayStillDropAFraction() {
+    var type =
+        WorkflowType.of("event", 1, Event.class, String.class, (_, event) -> event.toString())
+            .withEdition(2);
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      cluster.client().start("event", "e", "{\"at\":19.99,\"@type\":\"Seen\"}");
+      cluster.advance(Duration.ofSeconds(1));
+      assertThat(cluster.describe("e").result()).isEqualTo("\"Seen[at=19]\"");
+    }
   }
 }

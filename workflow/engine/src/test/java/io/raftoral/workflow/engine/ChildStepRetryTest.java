@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RefusedException;
@@ -12,6 +13,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +21,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,9 +38,11 @@ class ChildStepRetryTest {
       Rules.EDITION_2.type(
           "child",
           (context, depth) ->
-              depth.equals("0")
-                  ? call(context, "charge")
-                  : pay(context, Integer.parseInt(depth) - 1));
+              depth.startsWith("PT")
+                  ? pause(context, Duration.parse(depth))
+                  : depth.equals("0")
+                      ? call(context, "charge")
+                      : pay(context, Integer.parseInt(depth) - 1));
 
   enum Reaction {
     SLEEPS,
@@ -149,7 +155,7 @@ class ChildStepRetryTest {
   }
 
   @Test
-  void theChildOfAFinishedBatchKeepsItsKeyOnceTheBatchIsDeleted() {
+  void anOnlyChildKeepsItsKeyOnceItsParentIsDeleted() {
     run(
         context -> {
           try {
@@ -166,6 +172,115 @@ class ChildStepRetryTest {
     assertThat(cluster.client.describe("c0").summary().status()).isEqualTo(RunStatus.COMPLETED);
     assertThat(cluster.calls.getLast().operationKey())
         .isEqualTo(cluster.calls.getFirst().operationKey());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PT1S, false", "PT1S, true", "PT1H, false", "PT1H, true"})
+  void anItemOfABatchIsRetried(String otherItem, boolean inBranches) {
+    run(context -> batch(context, otherItem, inBranches));
+    cluster.racing.nodes.advance(30_000);
+    followAdvice("c0");
+    cluster.assertBooked("charge");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SLEEPS", "AWAITS_SIGNAL", "REFUNDS"})
+  void anItemIsNotRetriedIfItsBatchMayHandleTheFailure(Reaction reaction) {
+    run(
+        context ->
+            batch(context, "PT1S", true)
+                + switch (reaction) {
+                  case SLEEPS -> pause(context, Duration.ofDays(1));
+                  case AWAITS_SIGNAL -> context.receive("card", String.class);
+                  default -> call(context, "refund");
+                });
+    assertRefused("c0");
+  }
+
+  @Test
+  void alternativeChildrenAreNoBatch() {
+    run(
+        context ->
+            context.any(
+                List.<Callable<String>>of(
+                    () -> pay(context, 0),
+                    () -> context.startChild(child, "other", "PT5S").result())));
+    assertRefused("c0");
+  }
+
+  @Test
+  void repeatedAttemptsAreNoBatch() {
+    run(
+        context ->
+            outcome(context.startChild(child, "first", "0"))
+                + outcome(context.startChild(child, "c0", "0")));
+    assertRefused("c0");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, PT1H", "1, PT1H", "1, PT1S"})
+  void aDescendantIsNotRetriedOnceItsCompensationHasCaughtTheFailure(int depth, Duration delay) {
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(
+                      () -> {
+                        try {
+                          pay(context, depth);
+                        } catch (RuntimeException _) {
+                          context.sleep(delay);
+                          call(context, "invoice");
+                        }
+                      });
+                  throw new IllegalStateException("sold out");
+                }));
+    assertRefused("c0");
+  }
+
+  @Test
+  void aChildIsRetriedWhileAnotherCompensationSleeps() {
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(() -> context.sleep(Duration.ofDays(1)));
+                  saga.compensateWith(() -> pay(context, 0));
+                  throw new IllegalStateException("sold out");
+                }));
+    followAdvice("c0");
+    cluster.assertBooked("charge");
+  }
+
+  private void assertRefused(String id) {
+    assertThatThrownBy(() -> cluster.client.retryStep(id, ""))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("\"w\" has continued");
+  }
+
+  private String batch(WorkflowContext context, String otherItem, boolean inBranches) {
+    Function<String, ChildWorkflow<String>> start =
+        item -> context.startChild(child, "c" + item, item);
+    List<String> items = List.of("0", otherItem);
+    return String.valueOf(
+        inBranches
+            ? context.all(items, item -> outcome(start.apply(item)))
+            : items.stream().map(start).toList().stream()
+                .map(ChildStepRetryTest::outcome)
+                .toList());
+  }
+
+  private static String outcome(ChildWorkflow<String> item) {
+    try {
+      return item.result();
+    } catch (RuntimeException _) {
+      return "failed";
+    }
+  }
+
+  private static String pause(WorkflowContext context, Duration duration) {
+    context.sleep(duration);
+    return "";
   }
 
   @Test
