@@ -123,6 +123,10 @@ class PostgresPgBouncerTest {
 
   @Test
   void aBodyRaisesTheIsolationOfItsOwnTransactionOnly() throws SQLException {
+    assertABodyCanRaiseItsIsolation();
+  }
+
+  private void assertABodyCanRaiseItsIsolation() throws SQLException {
     int level =
         transactions.<Integer, RuntimeException>inTransaction(
             connection -> {
@@ -195,7 +199,7 @@ class PostgresPgBouncerTest {
       lockHolder.commit();
     }
     assertThat(database.number("SELECT n FROM stock")).isEqualTo(100);
-    aBodyRaisesTheIsolationOfItsOwnTransactionOnly();
+    assertABodyCanRaiseItsIsolation();
   }
 
   private long waitingSessions(String statement) {
