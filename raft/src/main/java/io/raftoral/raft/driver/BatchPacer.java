@@ -25,8 +25,8 @@ package io.raftoral.raft.driver;
  * <p><b>For clients that submit again immediately,</b> the next round is also delayed without load,
  * as long as that helps; see {@link ClosedLoopBatching}.
  *
- * <p>The leader measures all of its groups together on its own clock, and {@link RoundCoordinator}
- * numbers the rounds. Confined to the event loop of {@link RaftDriver}.
+ * <p>Each group has its own pacer, which identifies a round by the index of its last entry.
+ * Confined to the event loop of {@link RaftDriver}.
  */
 final class BatchPacer {
   /** The number of commands that justifies a separate round. */
@@ -59,17 +59,17 @@ final class BatchPacer {
   private final DriverHost host;
   private final ClosedLoopBatching closedLoop = new ClosedLoopBatching();
 
-  /** The number of the newest round. */
+  /** The newest round, 0 if there is none in this term. */
   private long lastProposedRound;
 
-  /** The newest round whose entries are durable on this node. */
-  private long written;
-
-  /** The round up to which all rounds have ended. */
+  /** The index up to which all rounds have ended. */
   private long ended;
 
   /** The round that is being timed, 0 if none is. */
   private long timedRound;
+
+  /** Whether the entries of the timed round are durable on this node. */
+  private boolean timedRoundWritten;
 
   private long begunNanos;
   private long endedNanos;
@@ -150,23 +150,24 @@ final class BatchPacer {
     arrivalsDuringRound = 0;
     if (timedRound == 0) {
       timedRound = round;
+      timedRoundWritten = false;
       begunNanos = host.nanoTime();
     }
   }
 
-  /** The entries of all rounds up to this one are durable on this node. */
-  void written(long round) {
-    if (timedRound > 0 && written < timedRound && round >= timedRound) {
+  /** The entries up to {@code index} are durable on this node. */
+  void written(long index) {
+    if (timedRound > 0 && !timedRoundWritten && index >= timedRound) {
       writeNanos = smoothed(writeNanos, host.nanoTime() - begunNanos);
+      timedRoundWritten = true;
     }
-    written = Math.max(written, round);
   }
 
-  /** The entries of all rounds up to this one can be applied here. */
-  void ended(long round) {
-    if (timedRound > 0 && round >= timedRound) {
+  /** The entries up to {@code index} can be applied here. */
+  void ended(long index) {
+    if (timedRound > 0 && index >= timedRound) {
       endedNanos = host.nanoTime();
-      if (written < timedRound) {
+      if (!timedRoundWritten) {
         // The followers were faster than the local write, which takes at least as long as the
         // round.
         writeNanos = smoothed(writeNanos, endedNanos - begunNanos);
@@ -174,7 +175,7 @@ final class BatchPacer {
       recordRoundDuration(endedNanos - begunNanos);
       timedRound = 0;
     }
-    ended = round;
+    ended = index;
   }
 
   private void recordRoundDuration(long nanos) {
@@ -189,8 +190,9 @@ final class BatchPacer {
     }
   }
 
-  /** Discards the current measurement, because its round may never complete normally. */
-  void forgetTime() {
+  /** Forgets the rounds in flight after a change of term or role, because they may never end. */
+  void reset() {
+    lastProposedRound = 0;
     timedRound = 0;
     arrivalsDuringRound = 0;
   }

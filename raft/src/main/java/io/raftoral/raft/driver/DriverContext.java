@@ -23,7 +23,6 @@ final class DriverContext {
   final DriverHost host;
   final Inbox inbox;
   final LeaseClock clock;
-  final RoundCoordinator rounds;
   private final LogStore log;
   private final Transport transport;
 
@@ -54,7 +53,6 @@ final class DriverContext {
     this.transport = transport;
     this.host = host;
     this.inbox = new Inbox(host::wake);
-    this.rounds = new RoundCoordinator(host);
     this.clock = new LeaseClock(config.tickNanos(), host.nowMs(), host.nanoTime());
   }
 

@@ -370,7 +370,7 @@ final class GroupLoop {
     Persistence.Part part = persistence.written();
     syncTimer.completed(part.write.sync(), driver.host.nanoTime());
     if (!part.write.entries().isEmpty()) {
-      proposals.rounds.written(part.write.entries().getLast().index());
+      proposals.pacer.written(part.write.entries().getLast().index());
     }
     driver.send(id, part.messages);
     if (part.number > 0) {
@@ -570,7 +570,7 @@ final class GroupLoop {
             new Committed.Configuration(entry.index(), entry.term(), confState));
       }
     }
-    proposals.rounds.ended(committed.getLast().index());
+    proposals.pacer.ended(committed.getLast().index());
     applyQueue.entries(committed);
   }
 
@@ -631,7 +631,7 @@ final class GroupLoop {
     roleChangeTick = core.ticks();
     ticksBehindSuccessor = 0;
     handle.publishLeader(leader);
-    proposals.rounds.reset();
+    proposals.pacer.reset();
     commitNotifications.reset();
     confirmations.failAllBut(term);
     if (!leads) {

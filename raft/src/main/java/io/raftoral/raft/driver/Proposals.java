@@ -24,7 +24,7 @@ final class Proposals {
   private final CommitNotifications commitNotifications;
   private final Quota quota;
   private final int maxEntryBytes;
-  final RoundCoordinator.Share rounds;
+  final BatchPacer pacer;
   private final List<Proposal> waiting = new ArrayList<>();
 
   private long bytes;
@@ -42,7 +42,7 @@ final class Proposals {
     this.commitNotifications = commitNotifications;
     this.quota = quota;
     this.maxEntryBytes = driver.config.limits().maxEntryBytes();
-    this.rounds = driver.rounds.new Share();
+    this.pacer = new BatchPacer(driver.host);
   }
 
   /** A command to be replicated. */
@@ -106,7 +106,6 @@ final class Proposals {
   void add(Proposal proposal) {
     hasTermRestriction |= proposal.term != Group.ANY_TERM;
     waiting.add(proposal);
-    rounds.addQueuedCommands(1);
     bytes += proposal.command.length;
   }
 
@@ -116,7 +115,7 @@ final class Proposals {
 
   /** Returns whether the commands should wait for the next round. A full entry never waits. */
   boolean shouldWaitForNextRound() {
-    return bytes < maxEntryBytes && !waiting.isEmpty() && rounds.shouldDelay();
+    return !waiting.isEmpty() && pacer.shouldDelay(waiting.size()) && bytes < maxEntryBytes;
   }
 
   /**
@@ -147,7 +146,7 @@ final class Proposals {
     }
     clear();
     if (last > 0) {
-      rounds.proposed(last, commands);
+      pacer.proposed(last, commands);
     }
   }
 
@@ -160,7 +159,6 @@ final class Proposals {
             .toList();
     if (!wrongTermProposals.isEmpty()) {
       waiting.removeAll(wrongTermProposals);
-      rounds.addQueuedCommands(-wrongTermProposals.size());
       refuse(
           wrongTermProposals,
           new ProposalResult.Refused(ProposalResult.Reason.NOT_LEADER, Message.NOBODY));
@@ -224,7 +222,6 @@ final class Proposals {
   }
 
   private void clear() {
-    rounds.addQueuedCommands(-waiting.size());
     waiting.clear();
     bytes = 0;
     hasTermRestriction = false;

@@ -417,11 +417,9 @@ public final class RaftDriver implements Transport.Receiver {
 
   /** Processes the Readys of the active groups round-robin. Returns true if any remain. */
   private boolean processReady() {
-    context.rounds.decide();
     for (GroupLoop group : active) {
       group.flush();
     }
-    context.rounds.begin();
     boolean more = true;
     for (int round = 0; more && round < MAX_READYS_PER_PUMP; round++) {
       more = false;

@@ -140,6 +140,31 @@ class BatchPacerTest {
   }
 
   @Test
+  void entriesOfAnEarlierTermDoNotDelayCommands() {
+    rounds(200_000, 300_000);
+    pacer.proposed(index + 1_000, 1);
+
+    pacer.reset();
+
+    assertThat(pacer.shouldDelay(1)).isFalse();
+    pacer.proposed(++index, 1);
+    assertThat(pacer.shouldDelay(1)).isTrue();
+  }
+
+  @Test
+  void keepsMeasuringAfterTheLogWasTruncated() {
+    rounds(200_000, 300_000);
+    pacer.proposed(index + 1_000, 1);
+    pacer.written(index + 1_000);
+    pacer.reset();
+
+    rounds(100_000, 300_000);
+
+    pacer.proposed(++index, 1);
+    assertThat(pacer.shouldDelay(1)).isFalse();
+  }
+
+  @Test
   void aLoneClientNeverPauses() {
     endRoundUnderLoad(2_000_000, 2, 0);
     assertThat(pacer.shouldDelay(1)).isFalse();
