@@ -20,16 +20,12 @@ import org.jspecify.annotations.Nullable;
  * written.
  */
 public final class ShortLock extends ReentrantLock implements AutoCloseable {
-  /** Spins for a few microseconds. */
-  private static final int SHORT_SPINS = 100;
-
   /**
    * Spins for tens of milliseconds, which is longer than a busy system leaves a runnable thread
    * descheduled.
    */
   private static final int MAX_SPINS = 2_000_000;
 
-  private static final int MAX_YIELDS = 10;
   private static final long PAUSE_NANOS = 50_000;
   private static final long serialVersionUID = 1;
 
@@ -43,7 +39,7 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   /**
-   * Creates a lock that is acquired before any other. A virtual thread that waits for it yields its
+   * Creates a lock that is acquired before any other. A virtual thread that waits for it releases its
    * carrier.
    */
   public static ShortLock outer() {
@@ -52,7 +48,7 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
 
   /**
    * Creates a lock that is acquired while another is held. A virtual thread that waits for it keeps
-   * its carrier.
+   * its carrier, because the other lock would stay held until it gets one again.
    */
   public static ShortLock inner() {
     return new ShortLock(false);
@@ -60,16 +56,12 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
 
   /** Acquires the lock, waiting if necessary. {@link #close()} releases it. */
   public ShortLock hold() {
-    acquire();
+    lock();
     return this;
   }
 
   @Override
   public void lock() {
-    acquire();
-  }
-
-  private void acquire() {
     if (tryLock()) {
       return;
     }
@@ -86,32 +78,18 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
    */
   void acquireByPolling() {
     if (outer) {
-      acquireWithBackoff();
-    } else if (!trySpinLock(MAX_SPINS)) {
-      super.lock();
-    }
-  }
-
-  @SuppressWarnings("ThreadPriorityCheck") // The yield affects only timing, not correctness.
-  private void acquireWithBackoff() {
-    for (int times = 0; !trySpinLock(SHORT_SPINS); times++) {
-      if (times < MAX_YIELDS) {
-        Thread.yield();
-      } else {
+      while (!tryLock()) {
         LockSupport.parkNanos(this, PAUSE_NANOS);
       }
+      return;
     }
-  }
-
-  /** Tries to acquire the lock, spinning at most the given number of times. */
-  private boolean trySpinLock(int spins) {
-    for (int i = 0; i < spins; i++) {
+    for (int i = 0; i < MAX_SPINS; i++) {
       if (!isLocked() && tryLock()) {
-        return true;
+        return;
       }
       Thread.onSpinWait();
     }
-    return false;
+    super.lock();
   }
 
   /**
