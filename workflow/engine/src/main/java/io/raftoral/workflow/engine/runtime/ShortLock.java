@@ -39,8 +39,8 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   /**
-   * Creates a lock that is acquired before any other. A virtual thread that waits for it releases its
-   * carrier.
+   * Creates a lock that is acquired before any other. A virtual thread that waits for it releases
+   * its carrier.
    */
   public static ShortLock outer() {
     return new ShortLock(true);
