@@ -239,7 +239,7 @@ final class RestartCommands {
     long signalCount =
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
     JournalCopy copy = copyJournal(source, position, request.dropsSignals());
-    if (!source.cooperative() && copy.forkedAt != JournalCopy.JOINED) {
+    if (!source.cooperative() && copy.forkedAt != JournalCopy.JOINED && !isHeldAt(source, head, position)) {
       // The join would select its deciding branch again, among branches whose outcomes depend on
       // the old decision.
       throw RequestErrors.badRequest(
@@ -282,6 +282,16 @@ final class RestartCommands {
         input,
         startInput,
         keys);
+  }
+
+  /**
+   * Whether the position is the end of an open run that cannot advance. Its copy then drops no
+   * decision, and its branches continue as they would after a failover.
+   */
+  private boolean isHeldAt(RunInfo source, RunHead head, long position) {
+    return !head.status().ended()
+        && position == head.main().next() - 1
+        && reader.isHeld(reader.recovery(), source.workflowId());
   }
 
   /**
@@ -371,7 +381,7 @@ final class RestartCommands {
                 : branch.path().getFirst().position();
         if (mainPosition <= position) {
           copy.trackFork(branch, mainPosition, branchEntry.entry().outcome());
-          copy.add(source, branch, branchEntry.entry(), mainPosition == position);
+          copy.add(source, branch, branchEntry.entry(), branch.path().isEmpty() && mainPosition == position);
         } else if (branchEntry.entry().outcome() instanceof Outcome.Received received) {
           long copiedAt =
               branchEntry.entry().author().incarnation() == 0
