@@ -1,5 +1,6 @@
 package io.raftoral.cli.command;
 
+import io.raftoral.workflow.client.ProtocolSchedules;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.Schedules;
@@ -69,13 +70,15 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       },
       mixinStandardHelpOptions = true)
   static final class Trigger extends ChangeScheduleCommand {
+    @Mixin private final RequestIdOption requestId = new RequestIdOption();
+
     Trigger(Screen screen, ConnectionOptions client) {
       super(screen, client);
     }
 
     @Override
     String change(Schedules schedules, String id) {
-      schedules.trigger(id);
+      ((ProtocolSchedules) schedules).trigger(id, requestId.value());
       return "is triggered";
     }
   }

@@ -70,6 +70,13 @@ public final class CommandFailures {
         && refused.code() == RefusedException.Code.NO_LEADER) {
       message += "; raftoral cluster status shows which nodes are unreachable";
     }
+    var requestId = command.getCommandSpec().findOption(RequestIdOption.NAME);
+    if (exitCode == ExitCode.UNKNOWN
+        && requestId != null
+        && !command.getParseResult().hasMatchedOption(requestId)
+        && requestId.getValue() instanceof String generated) {
+      message += "; repeat this command only with " + RequestIdOption.NAME + " " + generated;
+    }
     if (exitCode == ExitCode.FAILED && !(e instanceof RaftoralException)) {
       // An unexpected exception is a bug, so log its stack trace.
       Logger log = LoggerFactory.getLogger(CommandFailures.class);

@@ -79,6 +79,7 @@ final class RestartCommand implements Callable<Integer> {
         return ExitCode.OK;
       }
       if (givenPosition == null) {
+        run.pin(cluster, id);
         RestartPlan plan = run.restartPlan(cluster, id);
         if (plan.positionRequired() && ClientProvider.isRepeatedRestart(cluster, id, requestId)) {
           screen.line(

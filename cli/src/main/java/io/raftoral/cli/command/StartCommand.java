@@ -1,5 +1,6 @@
 package io.raftoral.cli.command;
 
+import java.util.UUID;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
@@ -116,6 +117,10 @@ final class StartCommand implements Callable<Integer> {
   private StartOptions options() {
     StartOptions options =
         new StartOptions(runTimeout).withDelay(delay).withIdReuse(idReuse).withHeaders(headers);
+    if (requestId == null && (signal != null || update != null || idReuse != IdReuse.NEVER)) {
+      // The workflow ID does not deduplicate such a start, so CommandFailures must know this ID.
+      requestId = UUID.randomUUID().toString();
+    }
     if (requestId != null) {
       options = options.withRequestId(requestId);
     }

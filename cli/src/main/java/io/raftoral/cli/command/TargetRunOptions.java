@@ -1,9 +1,10 @@
 package io.raftoral.cli.command;
 
+import io.raftoral.workflow.client.RunTargets;
+import picocli.CommandLine.Mixin;
 import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -23,12 +24,7 @@ final class TargetRunOptions {
       description = "The requester to record with the run (default: the operating system user).")
   private @Nullable String by;
 
-  @Option(
-      names = "--request-id",
-      paramLabel = "TEXT",
-      description =
-          "Idempotency key: requests with the same ID are applied once (default: a new ID).")
-  private @Nullable String requestId;
+  @Mixin private final RequestIdOption requestId = new RequestIdOption();
 
   /**
    * Returns a client that records the {@code --by} requester, and acts only on the run selected by
@@ -39,9 +35,16 @@ final class TargetRunOptions {
     return number == null ? acting : acting.forRun(number);
   }
 
+  /** Selects the current run unless {@code --run} is given, so that all requests concern one run. */
+  void pin(RaftoralClient client, String id) {
+    if (number == null && RunTargets.areSupported(client)) {
+      number = client.describe(id).summary().run();
+    }
+  }
+
   /** Returns the given request ID, or a new one. */
   String requestId() {
-    return requestId == null ? UUID.randomUUID().toString() : requestId;
+    return requestId.value();
   }
 
   /** Returns the restart plan of the selected run. */

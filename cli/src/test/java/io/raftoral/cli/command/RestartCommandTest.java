@@ -3,6 +3,12 @@ package io.raftoral.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
+import java.util.Map;
+import java.io.StringWriter;
+import java.io.PrintWriter;
+import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.RaftoralCli;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.Raftoral;
@@ -138,5 +144,39 @@ class RestartCommandTest {
     CommandResult old = run(backfill + Instant.now().minus(Duration.ofDays(5)));
     assertThat(old.exitCode()).isZero();
     assertThat(old.err()).contains("may have expired");
+  }
+
+  @Test
+  void aSuggestedPositionIsNotAppliedToAnotherRun() {
+    failOrder("raced", false);
+    long planned = node.client().describe("raced").summary().run();
+    // The command prints its notes between the plan and the restart.
+    PrintWriter otherOperator =
+        new PrintWriter(new StringWriter()) {
+          @Override
+          public void println(String line) {
+            if (line.contains("note:")) {
+              node.client().restart("raced", 2, "other");
+            }
+          }
+        };
+    int exitCode =
+        new RaftoralCli(Screen.plain(otherOperator, otherOperator), Map.of())
+            .run("workflow", "restart", "raced", "--peers", node.address());
+    assertThat(exitCode).isEqualTo(ExitCode.REFUSED);
+    assertThat(node.client().describe("raced").previous()).isEqualTo(planned);
+  }
+
+  @Test
+  void aTriggerStartsOneRunPerRequestId() {
+    node.client()
+        .schedules()
+        .create("manual", ScheduleTiming.every(Duration.ofDays(1)), "order", "false", ScheduleOptions.DEFAULT);
+    node.client().schedules().pause("manual");
+    for (String option : List.of(" --request-id a", " --request-id a", "", "")) {
+      assertThat(run("schedule trigger manual" + option).err()).isEmpty();
+    }
+    var schedule = node.client().schedules().describe("manual");
+    assertThat(schedule.started() + schedule.waiting()).isEqualTo(3);
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.console;
 
+import io.raftoral.workflow.client.RunTargets;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.Values.Payload;
 import io.raftoral.console.web.Call;
@@ -291,6 +292,12 @@ final class ActionRoutes {
           "position must not be negative, and is " + requestedPosition);
     }
     long run = target(call);
+    RaftoralClient acting = clientFor(call);
+    if (run == 0 && requestedPosition == null && !call.dryRun() && RunTargets.areSupported(client)) {
+      // The suggested position is valid only for the run that it is computed from.
+      run = client.describe(id).summary().run();
+      acting = acting.forRun(run);
+    }
     RestartPlan plan =
         requestedPosition == null || call.dryRun()
             ? client.restartPlan(id, run)
@@ -327,7 +334,7 @@ final class ActionRoutes {
                   later,
                   client.scheduling(id, client.describe(id).summary().run()))));
     }
-    clientFor(call).restart(id, position, later, call.idempotencyKey());
+    acting.restart(id, position, later, call.idempotencyKey());
     return Json.ok(new RestartView(true, command, plan.warning(), keyWarning, null));
   }
 
