@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Callable;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.Raftoral;
@@ -47,6 +51,43 @@ class RecoveryCommandsTest {
 
   @TempDir private Path directory;
 
+  private final List<String> ledger = new CopyOnWriteArrayList<>();
+
+  private final WorkflowType<String, String> parallel =
+      WorkflowType.of("parallel", 1, String.class, String.class, this::fork)
+          .withScheduling(Scheduling.THREADS);
+
+  private String fork(WorkflowContext context, String id) {
+    Callable<String> done = () -> book(context, id + " kept");
+    Callable<String> waiting = () -> book(context, id + " " + context.receive("go", String.class));
+    Callable<String> both = () -> done.call() + waiting.call();
+    Callable<String> never = () -> context.receive("never", String.class);
+    Callable<String> sleeping =
+        () -> {
+          context.sleep(Duration.ofMillis(500));
+          return "";
+        };
+    return String.valueOf(
+        (Object) switch (id) {
+          case "all" -> context.all(List.of(done, sleeping, waiting));
+          case "limited" -> context.all(List.of(done, waiting, sleeping), 1);
+          case "race" -> context.race(List.of(never, both));
+          default -> context.all(List.of(sleeping, () -> context.race(List.of(both, never))));
+        });
+  }
+
+  private String book(WorkflowContext context, String entry) {
+    return context
+        .sideEffect(
+            "book",
+            String.class,
+            effect -> {
+              ledger.add(entry);
+              return effect.operationKey();
+            })
+        .call();
+  }
+
   private RaftoralNode start(String data) {
     return Raftoral.node("n1")
         .listen("127.0.0.1:0")
@@ -54,6 +95,7 @@ class RecoveryCommandsTest {
         .dataDir(directory.resolve(data))
         .register(ECHO)
         .register(CHARGE)
+.register(parallel)
         .start();
   }
 
@@ -205,8 +247,59 @@ class RecoveryCommandsTest {
   }
 
   @Test
-  void aNumericSuffixOfAnOperationKeyHidesNoLostStep() throws IOException {
-    List<String> ids = List.of("a", "a/7", "b/2026/5");
+  void aRunWithOpenThreadsIsResolvedWithoutRepeatingItsKeptSteps() {
+    List<String> ids = List.of("all", "limited", "race", "nested");
+    try (RaftoralNode node = start("old")) {
+      ids.forEach(id -> node.client().start(parallel, id, id));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> ids.stream().flatMap(node.client()::history).filter(entry -> entry.kind().equals("effect")).count() == ids.size());
+      node.client().backup(directory.resolve("backup"), false);
+      assertThatThrownBy(() -> node.client().restart("all", 1)).hasMessageContaining("unjoined");
+    }
+    ledger.clear();
+    assertThat(restore("held", "--hold").exitCode()).isZero();
+    try (RaftoralNode node = start("held")) {
+      RaftoralClient client = node.client();
+      client.recovery().resumeExcept(ids);
+      client.signal("race", "go", "processed", "\"skipped\"");
+      for (String id : ids) {
+        client.signal(id, "go", "resent", "\"lost\"");
+        assertThat(recovery(node, "resolve", id.equals("race") ? "--skip=processed" : "--redo", id).out())
+            .contains("resumed with new operation keys");
+      }
+      for (String id : ids) {
+        var restarted = client.describe(id);
+        assertThat(client.handle(id).result())
+            .contains(id + "/" + restarted.previous() + "/", id + "/" + restarted.summary().run() + "/");
+      }
+      assertThat(ledger).containsExactlyInAnyOrder("all lost", "limited lost", "race lost", "nested lost");
+    }
+  }
+
+  @Test
+  void anUnknownOutcomeNamesTheRequestIdThatMakesARetrySafe() {
+    try (RaftoralNode node = startHeld()) {
+      List<String> start = List.of("workflow", "start", "echo", "a", "--input=null", "--update=note=1");
+      List<String> update = List.of("workflow", "update", "a", "note", "--value=1");
+      for (List<String> command : List.of(start, update)) {
+        // A held run never answers. On a busy machine, the request may not even arrive in time.
+        await()
+            .atMost(Duration.ofSeconds(30))
+            .untilAsserted(
+                () -> {
+                  String error = run(command, "--timeout=300ms", "--peers", node.address()).err();
+                  assertThat(error).contains("--request-id ");
+                  assertThat(recovery(node, "messages", "a").out())
+                      .contains(error.replaceFirst(".*--request-id ", "").strip());
+                });
+      }
+    }
+  }
+
+  @Test
+  void numbersInIdsAndAfterOperationKeysHideNoLostStep() throws IOException {
+    List<String> ids = List.of("a", "a/7", "b/2026/5", "r/2026/01/05 08:00", "a/1/1,x");
     List<String> kept;
     try (RaftoralNode node = start("old")) {
       kept =
@@ -223,16 +316,23 @@ class RecoveryCommandsTest {
     assertThat(restore("held", "--hold").exitCode()).isZero();
     String cluster = kept.getFirst().split("/", 2)[0];
     try (RaftoralNode node = start("held")) {
-      for (String suffix : List.of("", "/1", "/2/30", "/1-refund")) {
+      for (String suffix : List.of("", "/1", "/2/30", "/1-refund", ",12/31/2026")) {
         assertThat(reconcile(node, kept.stream(), suffix)).as(suffix).contains("\"lostSteps\":0");
         assertThat(reconcile(node, kept.stream().map(key -> key + "0"), suffix))
             .as(suffix)
-            .contains("\"a\"", "\"a/7\"", "\"b/2026/5\"")
+            .contains(ids.stream().map(id -> '"' + id + '"').toList())
             .doesNotContain("\"b\"");
         assertThat(reconcile(node, Stream.of(cluster + "/new/9/1"), suffix))
             .as(suffix)
             .contains("\"lostSteps\":1", "[\"new\"]");
       }
+      for (char separator : " ,;|'".toCharArray()) {
+        String id = "new/2026/01/05" + separator + "08:00";
+        assertThat(reconcile(node, Stream.of(cluster + "/" + id + "/9/1"), ""))
+            .contains(id + "\"]");
+      }
+      assertThat(reconcile(node, Stream.of(cluster + "/new/2026/1 x/9/1"), ""))
+          .contains("add \\\"new/2026/1 x\\\" and");
       // A lost child's ID can end in the number of an unrelated run.
       String child = "a/" + node.client().describe("b/2026/5").summary().run();
       assertThat(reconcile(node, Stream.of(cluster + "/" + child + "/9/1"), ""))

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.function.UnaryOperator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,8 @@ class RecoveryFilesTest {
           "7;%s;12/31/2026",
           " 7 | %s | x",
           "7,\"%s\"");
+  private static final UnaryOperator<List<String>> SHORTEST = keys -> keys.subList(0, 1);
+
   private final Random random = new Random(1);
   @TempDir private Path directory;
 
@@ -59,7 +62,7 @@ class RecoveryFilesTest {
               OperationRecords.read(
                   file("key\n" + form.replace("%s", key + (i % 7 == 0 ? "-refund" : ""))),
                   "shop",
-                  "1f"))
+                  "1f", SHORTEST))
           .containsOnlyKeys(key);
     }
   }
@@ -81,10 +84,10 @@ class RecoveryFilesTest {
             "shop-1f/\\u00fc/1/2",
             "SHOP-1F/W/1/2",
             "shop-1f/w,shop-1f/v/1/2")) {
-      assertThatThrownBy(() -> OperationRecords.read(file("shop-1f/w/1/2\n" + key), "shop", "1f"))
+      assertThatThrownBy(() -> OperationRecords.read(file("shop-1f/w/1/2\n" + key), "shop", "1f", SHORTEST))
           .hasMessageContaining("file:2");
     }
-    assertThatThrownBy(() -> OperationRecords.read(file("order-7,100"), "shop", "1f"))
+    assertThatThrownBy(() -> OperationRecords.read(file("order-7,100"), "shop", "1f", SHORTEST))
         .hasMessageContaining("no operation key");
   }
 }

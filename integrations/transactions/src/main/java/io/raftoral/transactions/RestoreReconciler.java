@@ -71,7 +71,7 @@ public final class RestoreReconciler {
   private final Set<Long> runsOpenInBackup = new HashSet<>();
   private final Set<String> workflowIds = new HashSet<>();
   private final Map<Long, String> workflowIdsByRun = new HashMap<>();
-  private boolean hasReportedAmbiguousKey;
+  private final Set<String> reportedAmbiguities = new HashSet<>();
 
   /** By workflow ID, the backup's newest run, unless that had ended and cannot be retried. */
   private final Map<String, Long> continuableRuns = new HashMap<>();
@@ -146,6 +146,46 @@ public final class RestoreReconciler {
   }
 
   /**
+   * Decides where a key ends in a line of text. In {@code CLUSTER/a/1/2,b/7/4}, the comma either
+   * separates columns or is part of the workflow ID. Known IDs decide that, or else a lost run.
+   *
+   * @param candidates shortest first
+   */
+  public List<String> selectKeys(List<String> candidates) {
+    List<String> known =
+        candidates.stream()
+            .filter(key -> isOfKnownWorkflow(StepKey.encode(key)))
+            .toList();
+    if (!known.isEmpty()) {
+      return known;
+    }
+    List<String> lost = candidates.stream().filter(key -> isLost(runOf(key).number())).toList();
+    if (lost.size() > 1) {
+      warnOfAmbiguity(lost.get(1), "all of it is one key", runOf(lost.get(1)));
+    }
+    return lost.isEmpty() ? candidates : candidates.subList(0, candidates.indexOf(lost.getFirst()) + 1);
+  }
+
+  private boolean isOfKnownWorkflow(String key) {
+    StepKey.Run run = StepKey.run(key);
+    return run != null
+        && (workflowIds.contains(run.workflowId())
+            || isOfKnownWorkflow(key.substring(0, key.lastIndexOf('/'))));
+  }
+
+  private static StepKey.Run runOf(String operationKey) {
+    return Objects.requireNonNull(StepKey.run(StepKey.encode(operationKey)));
+  }
+
+  private void warnOfAmbiguity(String key, String condition, StepKey.Run run) {
+    if (reportedAmbiguities.add(condition)) {
+      warnings.add(
+          "the key " + key + " is ambiguous: if " + condition + ", add \"" + run.workflowId()
+              + "\" and the other IDs of such keys to held.txt");
+    }
+  }
+
+  /**
    * Returns the operation keys that another service's key may stand for. In {@code
    * CLUSTER/a/7/4/1}, the workflow is either {@code a/7}, or it is {@code a} and the application
    * has appended {@code /1}. The readings are the longest known ID that can have had the run, and a
@@ -166,14 +206,8 @@ public final class RestoreReconciler {
         }
       } else if (isLost(run.number()) && readings.isEmpty()) {
         readings.add(key);
-      } else if (isLost(run.number()) && !hasReportedAmbiguousKey) {
-        hasReportedAmbiguousKey = true;
-        warnings.add(
-            "the key "
-                + StepKey.decoded(externalKey)
-                + " is ambiguous: if your application appends a slash and a number to operation keys, add \""
-                + run.workflowId()
-                + "\" and the other IDs of such keys to held.txt");
+      } else if (isLost(run.number())) {
+        warnOfAmbiguity(StepKey.decoded(externalKey), "your application appends a slash and a number to operation keys", run);
       }
       key = key.substring(0, key.lastIndexOf('/'));
     }
