@@ -1,5 +1,8 @@
 package io.raftoral.cli.command;
 
+import tools.jackson.core.util.JsonParserDelegate;
+import tools.jackson.core.JsonParser;
+import java.math.BigDecimal;
 import io.raftoral.cli.text.JsonProblem;
 import io.raftoral.workflow.base.TextInput;
 import io.raftoral.workflow.payload.Envelopes;
@@ -34,10 +37,27 @@ final class Json {
 
   /** Parses a payload for JSON output. Invalid JSON becomes a string. */
   static JsonNode payload(String json) {
-    try {
-      return JsonMapper.shared().readTree(json);
-    } catch (JacksonException e) {
+    try (JsonParser parser = new ExactNumbers(JsonMapper.shared().createParser(json))) {
+      JsonNode node = JsonMapper.shared().readTree(parser);
+      return node == null ? JsonMapper.shared().missingNode() : node;
+    } catch (JacksonException | NumberFormatException e) {
       return JsonMapper.shared().getNodeFactory().stringNode(json);
+    }
+  }
+
+  /** Reads a number as a double, whose notation scripts expect, unless that changes its value. */
+  private static final class ExactNumbers extends JsonParserDelegate {
+    ExactNumbers(JsonParser parser) {
+      super(parser);
+    }
+
+    @Override
+    public NumberTypeFP getNumberTypeFP() {
+      BigDecimal exact = new BigDecimal(getString());
+      double rounded = exact.doubleValue();
+      return Double.isFinite(rounded) && BigDecimal.valueOf(rounded).compareTo(exact) == 0
+          ? NumberTypeFP.DOUBLE64
+          : NumberTypeFP.BIG_DECIMAL;
     }
   }
 
