@@ -1,5 +1,10 @@
 package io.raftoral.cli.command;
 
+import java.security.cert.X509Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.GeneralSecurityException;
+import java.nio.file.Files;
+import java.io.IOException;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.CertificateProblemException;
@@ -24,6 +29,8 @@ import picocli.CommandLine.Option;
     },
     mixinStandardHelpOptions = true)
 public final class CertsCommand implements Callable<Integer> {
+  private static final String DEFAULT_CLUSTER = "raftoral";
+
   private final Screen screen;
 
   @Option(
@@ -58,7 +65,7 @@ public final class CertsCommand implements Callable<Integer> {
       names = "--cluster",
       paramLabel = "NAME",
       description = "The cluster's name (default: ${DEFAULT-VALUE}).")
-  private String cluster = "raftoral";
+  private String cluster = DEFAULT_CLUSTER;
 
   @Option(
       names = "--days",
@@ -153,7 +160,20 @@ public final class CertsCommand implements Callable<Integer> {
    * needs a client certificate to be usable.
    */
   private Stream<String> clientNames() {
-    return clients.isEmpty() ? Stream.of(ConnectionOptions.DEFAULT_CERTIFICATE) : clients.stream();
+    boolean onlyConsole = nodes.isEmpty() && !consoleHosts.isEmpty() && cluster.equals(DEFAULT_CLUSTER);
+    return !clients.isEmpty() || (onlyConsole && hasClientOfAnotherCluster())
+        ? clients.stream()
+        : Stream.of(ConnectionOptions.DEFAULT_CERTIFICATE);
+  }
+
+  private boolean hasClientOfAnotherCluster() {
+    Path file = TlsFiles.in(out, ConnectionOptions.DEFAULT_CERTIFICATE).certificate();
+    try (var pem = Files.newInputStream(file)) {
+      var certificate = CertificateFactory.getInstance("X.509").generateCertificate(pem);
+      return !CertificateIdentity.of((X509Certificate) certificate).cluster().equals(cluster);
+    } catch (IOException | GeneralSecurityException | CertificateProblemException missingOrUnusable) {
+      return false;
+    }
   }
 
   private CertificateIdentity identity(String option, CertificateIdentity.Role role, String name) {

@@ -153,4 +153,15 @@ class TlsCommandsTest {
       assertThat(status(node, old).exitCode()).isNotZero();
     }
   }
+
+  @Test
+  void aConsoleCertificateDoesNotMoveTheClientToTheDefaultCluster() throws Exception {
+    for (String cluster : new String[] {"raftoral", "shop"}) {
+      generateCertificates(certs, "--cluster", cluster);
+      String before = Files.readString(certs.resolve("client.pem"));
+      assertThat(CommandResult.of("certs", "--out=" + certs, "--console=localhost").exitCode()).isZero();
+      boolean renewed = !Files.readString(certs.resolve("client.pem")).equals(before);
+      assertThat(renewed).as(cluster).isEqualTo(cluster.equals("raftoral"));
+    }
+  }
 }
