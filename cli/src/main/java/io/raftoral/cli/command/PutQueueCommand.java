@@ -21,7 +21,7 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "put",
     description = {
-      "Create or update a queue. Limits that are not specified keep their values.",
+      "Create or update a queue. Limits that are not specified keep their values, but --rate resets --burst.",
       "Limits apply across the cluster and take effect immediately."
     },
     mixinStandardHelpOptions = true)
