@@ -40,7 +40,8 @@ spec:
         httpGet: { path: /actuator/health/liveness, port: management }
         periodSeconds: 2
         timeoutSeconds: 2
-        failureThreshold: 150
+        {{- /* A restore also precedes the first response, and would start again after each kill, so it gets a day. */}}
+        failureThreshold: {{ if and $node $values.restore.from }}43200{{ else }}150{{ end }}
       livenessProbe:
         httpGet: { path: /actuator/health/liveness, port: management }
         periodSeconds: 10
