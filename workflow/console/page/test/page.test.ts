@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import axe, { type AxeResults } from 'axe-core';
-import type { Browser, Page, Route } from 'playwright-core';
+import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { launch, NO_BROWSER, openTab, type Tab } from './browser';
 import { WAITS } from './double/answers';
 import { cluster } from './double/data';
@@ -36,7 +36,7 @@ function task(name: string, body: (page: Page) => Promise<void>, hash = '#/', si
     await tab.page.setViewportSize(size);
     await tab.page.goto('about:blank');
     await tab.page.goto(double.url + hash);
-    await body(tab.page);
+    await body(tab.page).finally(() => tab.page.unrouteAll({ behavior: 'ignoreErrors' }));
     assert.deepEqual(tab.faults, []);
   });
 }
@@ -740,6 +740,103 @@ task(
   },
   '#/schedule/nightly-report',
 );
+
+/** Fails an action in various ways, and checks that only an answer to its key replaces that key. */
+async function checkRetries(page: Page, url: RegExp, button: Locator): Promise<void> {
+  const problem = (status: number, code: string): object => ({ status, json: { code, detail: code } });
+  const responses = [
+    problem(504, 'OUTCOME_UNKNOWN'),
+    problem(503, 'NO_LEADER'),
+    { status: 200, body: '{"done":tr' },
+    problem(500, 'FAILED'),
+    problem(409, 'ID_IN_USE'),
+    problem(422, 'UPDATE_REFUSED'),
+    problem(503, 'NO_LEADER'),
+  ];
+  const keys: (string | undefined)[] = [];
+  await page.route(url, route => route.fulfill(responses[keys.push(route.request().headers()['idempotency-key']) - 1]));
+  while (keys.length < responses.length) {
+    await Promise.all([page.waitForResponse(url), button.click()]);
+  }
+  await page.unroute(url);
+  assert.deepEqual(keys.map(key => keys.indexOf(key)), [0, 0, 0, 0, 0, 5, 6]);
+}
+
+task(
+  'A dialog keeps its idempotency key when a retry is rejected',
+  async page => {
+    await page.getByRole('button', { name: 'Start a run now…' }).click();
+    await checkRetries(page, /\/trigger(?!.*dryRun=true)/, page.locator('dialog button.primary'));
+  },
+  '#/schedule/nightly-report',
+);
+
+task(
+  'A signal button keeps its idempotency key when a retry is rejected',
+  async page => {
+    const answer = page.getByRole('group', { name: 'Send signal decision' });
+    await answer.getByLabel('by').fill('Mia');
+    await checkRetries(page, /signals\/decision/, answer.getByRole('button', { name: 'approved: no' }));
+  },
+  '#/run/order-42',
+);
+
+/** Replaces fields of the responses from a URL. */
+async function override(page: Page, url: RegExp, fields: () => object): Promise<void> {
+  await page.route(url, async route => route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), ...fields() } }));
+}
+
+task(
+  'An outdated restart suggestion must be confirmed again',
+  async page => {
+    await page.getByRole('button', { name: 'Restart…' }).click();
+    const confirm = (position: number): Locator => page.getByRole('button', { name: 'Restart after position ' + position });
+    await confirm(4).waitFor();
+    const sent = double.changes.length;
+    await override(page, /restart\?dryRun=true/, () => ({ restart: { position: 5, kept: 5, signals: 0 } }));
+    await confirm(4).click();
+    await sees(page, /suggested position has changed|The run was restarted/);
+    assert.equal(double.changes.length, sent);
+    await confirm(5).click();
+    await sees(page, 'The run was restarted from position 5');
+  },
+  '#/run/order-41',
+);
+
+task('A run that is outdated when its event stream opens is reloaded', async page => {
+  let loads = 0;
+  await override(page, /runs\/order-41\?/, () => (loads++ === 0 ? { status: 'RUNNING', endedAt: null } : {}));
+  await page.goto(double.url + '#/run/order-41');
+  await page.getByRole('button', { name: 'Delete…' }).waitFor();
+});
+
+task('An expanded value is not outdated by a change of equal length', async page => {
+  let digit = '1';
+  await override(page, /runs\/order-41\?/, () => ({ variables: [{ name: 'long', value: { text: '"' + digit.repeat(5_000) + '"', length: 5_002 } }] }));
+  await page.goto(double.url + '#/run/order-41?tab=variables');
+  await page.getByRole('button', { name: /^long/ }).click();
+  await page.getByRole('button', { name: /^Show all/ }).click();
+  digit = '2';
+  // Closing a dialog reloads the run.
+  await page.getByRole('button', { name: 'Restart…' }).click();
+  await page.getByRole('button', { name: 'Dismiss' }).click();
+  await page.getByRole('button', { name: /^long.*222/ }).waitFor();
+  assert.equal((await page.locator('.variables pre').textContent())?.slice(-2), '2"');
+});
+
+task('A group is selected by a value of its own type', async page => {
+  const { runs } = (await (await page.request.get(double.url + 'api/v1/runs')).json()) as { runs: object[] };
+  for (const value of [42, '42', true]) {
+    const groups = [{ value: String(value), runs: 1, open: 0, failed: 0 }];
+    await page.goto('about:blank');
+    await override(page, /v1\/runs\?/, () => ({ groups, runs: [{ ...runs[0], values: { customer: value } }] }));
+    await page.goto(double.url + '#/runs?type=order-fulfilment&groupBy=customer');
+    await page.getByRole('region', { name: 'Runs by customer' }).getByRole('button').click();
+    await page.waitForURL(/where=/);
+    assert.equal(new URLSearchParams(page.url().split('?')[1]).get('where'), 'customer=' + JSON.stringify(value));
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+  }
+});
 
 task(
   'Untrusted strings are rendered as plain text',

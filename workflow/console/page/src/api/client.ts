@@ -22,6 +22,14 @@ export class Problem extends Error {
     // A proxy that cannot reach the console reports only an HTTP status.
     return this.code === 'OUTCOME_UNKNOWN' || this.code === 'UNREACHABLE' || this.code.startsWith('HTTP_5');
   }
+
+  /**
+   * Whether the next attempt needs a new idempotency key. Other rejections say nothing about earlier attempts, which may have
+   * been executed.
+   */
+  get consumesKey(): boolean {
+    return this.code === 'UPDATE_REFUSED' || this.code === 'ID_IN_USE';
+  }
 }
 
 /** Converts any exception to a problem for display. */
@@ -95,13 +103,16 @@ async function request<T>(url: URL, init: RequestInit): Promise<T> {
   let response: Response;
   try {
     response = await fetch(url, { ...init, credentials: 'same-origin', cache: 'no-store' });
+    if (response.ok) {
+      return parseExactly(await response.text()) as T;
+    }
   } catch (failed) {
     if (init.signal?.aborted === true) {
       throw failed;
     }
     throw new Problem('UNREACHABLE', 'The console at ' + BASE.host + ' is unreachable.', 0, true);
   }
-  return response.ok ? (parseExactly(await response.text()) as T) : refused(response);
+  return refused(response);
 }
 
 export function get<T>(path: string[], query: Query = {}, signal?: AbortSignal): Promise<T> {

@@ -93,7 +93,7 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
       setBusy(false);
     } catch (thrown) {
       const found = problemOf(thrown);
-      if (!found.unsure) {
+      if (found.consumesKey) {
         key.current = newKey();
       }
       setProblem(found);

@@ -25,12 +25,14 @@ function readable(json: string): string {
  * Shows a workflow value as plain text.
  *
  * @param whole loads the full value if it was truncated
+ * @param version changes whenever the truncated part may have changed
  */
-export function Value({ value, whole }: { value: ValueText; whole?: () => Promise<ValueText> }): JSX.Element {
-  const [loaded, setLoaded] = useState<ValueText | null>(null);
+export function Value({ value, whole, version = 0 }: { value: ValueText; whole?: () => Promise<ValueText>; version?: number }): JSX.Element {
+  const [loaded, setLoaded] = useState<{ of: string; whole: ValueText } | null>(null);
   const [all, setAll] = useState(false);
   const [problem, setProblem] = useState('');
-  const known = loaded !== null && loaded.length === value.length ? loaded : value;
+  const identity = [version, value.length, value.text].join(' ');
+  const known = loaded?.of === identity ? loaded.whole : value;
   const text = readable(known.text);
   const shown = all ? text : cut(text, SHOWN);
   const more = shown.length < text.length || known.text.length < known.length;
@@ -38,7 +40,7 @@ export function Value({ value, whole }: { value: ValueText; whole?: () => Promis
   const complete = async (): Promise<ValueText> => (known.text.length < known.length && whole !== undefined ? whole() : known);
   const showAll = async (): Promise<void> => {
     try {
-      setLoaded(await complete());
+      setLoaded({ of: identity, whole: await complete() });
       setAll(true);
     } catch (thrown) {
       setProblem(problemOf(thrown).message);

@@ -80,7 +80,7 @@ function Choices({
         // These buttons disappear when the run finishes, so use a notification.
         announce('Not sent because the run has finished: ' + name);
       }
-      if (!found.unsure) {
+      if (found.consumesKey) {
         key.current = newKey();
       }
     }

@@ -16,7 +16,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** Returns the restart position that repeats this step with all its attempts. */
+/** Returns the restart position that repeats this step with all its attempts. A child's start is kept. */
 function before(row: Row): number {
   const positions = [row, ...row.attempts].map(one => one.bar.position ?? Infinity);
   const first = Math.min(...positions);
@@ -42,7 +42,7 @@ export function BarDetail({ row, run, onRestart, onClose }: Props): JSX.Element 
         {restartable && (
           <>
             <button type="button" class="small" onClick={() => onRestart(before(row))}>
-              Restart from this step…
+              {bar.kind === 'child' ? 'Restart and await this child again…' : 'Restart from this step…'}
             </button>
             <button type="button" class="small" onClick={() => onRestart(position)}>
               Restart after this step…

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { RunPage } from '../api/types';
+import type { Run, RunPage } from '../api/types';
 import { conditionOf, type Filter } from '../model/filter';
 import { count } from '../model/text';
 import { duration } from '../model/time';
@@ -8,6 +8,7 @@ import { Text } from '../ui/text';
 
 interface Props {
   groups: NonNullable<RunPage['groups']>;
+  runs: Run[];
   filter: Filter;
   onChange: (changed: Partial<Filter>) => void;
 }
@@ -15,14 +16,16 @@ interface Props {
 const PAUSE_FACTOR = new Intl.NumberFormat('en', { style: 'percent', maximumFractionDigits: 1 });
 
 /** Groups the listed runs, for example by customer or version. */
-export function Groups({ groups, filter, onChange }: Props): JSX.Element | null {
+export function Groups({ groups, runs, filter, onChange }: Props): JSX.Element | null {
   const by = filter.groupBy;
   if (by === '' || groups.length === 0) {
     return null;
   }
   const isOwn = useTypes().some(type => type.searchable?.includes(by));
+  // Groups are named by strings, so only the runs show that a value is a number or a boolean.
+  const isLiteral = runs.some(run => typeof (run.values?.[by] ?? '') !== 'string');
   const only = (value: string): Partial<Filter> =>
-    by === 'release' && !isOwn ? { release: value } : { where: [...new Set([...filter.where, conditionOf(by, value)])] };
+    by === 'release' && !isOwn ? { release: value } : { where: [...new Set([...filter.where, isLiteral ? by + '=' + value : conditionOf(by, value)])] };
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={'Runs by ' + by}>
       <table class="groups">

@@ -57,6 +57,23 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
     list.current?.querySelector('input:checked')?.scrollIntoView({ block: 'center' });
   }, [timeline.data === null, kept === null]);
 
+  const [replans, setReplans] = useState(0);
+  const sent = useRef(false);
+  const restart = async ({ dryRun, key }: Try): Promise<Restarted> => {
+    if (!dryRun && chosen === null && !sent.current) {
+      // The server chooses again. Sending the displayed position instead would repeat the steps that have succeeded since.
+      const current = await restart({ dryRun: true });
+      if (current.restart?.position !== kept || (current.warning ?? '') !== '') {
+        setPlan(null);
+        setReplans(replans + 1);
+        timeline.reload();
+        throw new Error('The run was not restarted.');
+      }
+    }
+    sent.current ||= !dryRun;
+    return send('POST', ['runs', run.workflow, 'restart'], jsonObject({ position: String(chosen) }), { query: { dryRun, run: meant(run) }, key });
+  };
+
   return (
     <ActionDialog<Restarted>
       title={
@@ -66,11 +83,9 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       }
       wide
       confirm={kept === null ? 'Restart' : kept === 0 ? 'Restart from the beginning' : 'Restart after position ' + count(kept)}
-      form={String(chosen)}
+      form={chosen + ' ' + replans}
       undecided={kept === null}
-      send={({ dryRun, key }: Try) =>
-        send('POST', ['runs', run.workflow, 'restart'], jsonObject({ position: String(chosen) }), { query: { dryRun, run: meant(run) }, key })
-      }
+      send={restart}
       onPlan={planned => {
         setPlan(planned.restart ?? null);
         setWarning(planned.warning ?? '');
@@ -84,6 +99,11 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       meanwhile={<ConflictNotice run={run} onClose={onClose} />}
     >
       <p class="muted">This creates a new run with the same ID. Kept steps are not executed again.</p>
+      {replans > 0 && (
+        <p class="notice" role="alert">
+          The run has advanced, and the suggested position has changed. Review it, and confirm again.
+        </p>
+      )}
       {warning !== '' && (
         <p class="notice bad" role="alert">
           <strong>Choose the last step to keep.</strong> The <Text value={warning} max={600} />.

@@ -216,7 +216,7 @@ function RunNotFound({ id, number }: { id: string; number: string }): JSX.Elemen
   );
 }
 
-/** Returns a counter that changes with the run. The stream's initial event does not count. */
+/** Returns a counter that changes with the run. The stream's initial event counts, because it can be newer than the first load. */
 function useVersion(id: string): number {
   const [version, setVersion] = useState(0);
   const last = useRef('');
@@ -225,7 +225,7 @@ function useVersion(id: string): number {
     (change: RunChange) => {
       const { run, doing } = change;
       const state = JSON.stringify([run.run, run.status, run.checkpoints, doing]);
-      if (last.current !== '' && last.current !== state) {
+      if (last.current !== state) {
         setVersion(before => before + 1);
       }
       last.current = state;

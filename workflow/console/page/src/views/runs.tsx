@@ -67,7 +67,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
           its ID, or raise the node's <code>maxIndexBytes</code>.
         </p>
       )}
-      <Groups groups={list.groups} filter={filter} onChange={change} />
+      <Groups groups={list.groups} runs={list.runs ?? []} filter={filter} onChange={change} />
       {list.truncated && (filter.groupBy !== '' || list.failures.length > 0) && <p class="muted">The counts omit some matching runs. Narrow the search to count them all.</p>}
       <Errors failures={list.failures} filter={filter} onChoose={failure => change({ failure })} />
       <BatchBar chosen={chosen} filter={filter} total={list.total} onClear={() => setChosen(new Map())} />

@@ -27,7 +27,7 @@ export function Variables({ run, whole }: { run: RunDetail; whole: (name: string
           </button>
           {open === name && (
             <div class="inside">
-              <Value value={value} whole={whole(name)} />
+              <Value value={value} whole={whole(name)} version={run.checkpoints} />
               <History run={run} name={name} />
             </div>
           )}
