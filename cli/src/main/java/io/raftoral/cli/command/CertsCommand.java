@@ -1,15 +1,15 @@
 package io.raftoral.cli.command;
 
-import java.security.cert.X509Certificate;
-import java.security.cert.CertificateFactory;
-import java.security.GeneralSecurityException;
-import java.nio.file.Files;
-import java.io.IOException;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.CertificateProblemException;
 import io.raftoral.transport.tls.TlsFiles;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -160,7 +160,8 @@ public final class CertsCommand implements Callable<Integer> {
    * needs a client certificate to be usable.
    */
   private Stream<String> clientNames() {
-    boolean onlyConsole = nodes.isEmpty() && !consoleHosts.isEmpty() && cluster.equals(DEFAULT_CLUSTER);
+    boolean onlyConsole =
+        nodes.isEmpty() && !consoleHosts.isEmpty() && cluster.equals(DEFAULT_CLUSTER);
     return !clients.isEmpty() || (onlyConsole && hasClientOfAnotherCluster())
         ? clients.stream()
         : Stream.of(ConnectionOptions.DEFAULT_CERTIFICATE);
@@ -171,7 +172,9 @@ public final class CertsCommand implements Callable<Integer> {
     try (var pem = Files.newInputStream(file)) {
       var certificate = CertificateFactory.getInstance("X.509").generateCertificate(pem);
       return !CertificateIdentity.of((X509Certificate) certificate).cluster().equals(cluster);
-    } catch (IOException | GeneralSecurityException | CertificateProblemException missingOrUnusable) {
+    } catch (IOException
+        | GeneralSecurityException
+        | CertificateProblemException missingOrUnusable) {
       return false;
     }
   }

@@ -1,15 +1,15 @@
 package io.raftoral.cli.command;
 
-import tools.jackson.core.util.JsonParserDelegate;
-import tools.jackson.core.JsonParser;
-import java.math.BigDecimal;
 import io.raftoral.cli.text.JsonProblem;
 import io.raftoral.workflow.base.TextInput;
 import io.raftoral.workflow.payload.Envelopes;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;

@@ -25,7 +25,8 @@ final class OperationRecords {
    *
    * @param select chooses among the possible extents of a key, which it receives shortest first
    */
-  static Map<String, String> read(Path file, String cluster, String clusterId, UnaryOperator<List<String>> select) {
+  static Map<String, String> read(
+      Path file, String cluster, String clusterId, UnaryOperator<List<String>> select) {
     String prefix = cluster + "-" + clusterId;
     // A key must not extend into the next one.
     Pattern start = Pattern.compile("(?i)(?=" + Pattern.quote(prefix) + ")");
@@ -34,7 +35,8 @@ final class OperationRecords {
     for (int i = 0; i < lines.size(); i++) {
       Set<String> keys = new LinkedHashSet<>();
       for (String part : start.split(lines.get(i).replace("\\/", "/"), -1)) {
-        List<String> candidates = part.startsWith(prefix) ? candidates(part, prefix.length()) : List.of();
+        List<String> candidates =
+            part.startsWith(prefix) ? candidates(part, prefix.length()) : List.of();
         if (!candidates.isEmpty()) {
           keys.addAll(select.apply(candidates));
         } else if (start.matcher(part).lookingAt()) {

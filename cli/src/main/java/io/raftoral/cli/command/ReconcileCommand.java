@@ -98,7 +98,8 @@ final class ReconcileCommand implements Callable<Integer> {
         review.add(
             file.toString(),
             reconciler.compare(
-                OperationRecords.read(file, cluster.cluster(), cluster.clusterId(), reconciler::selectKeys)));
+                OperationRecords.read(
+                    file, cluster.cluster(), cluster.clusterId(), reconciler::selectKeys)));
       }
       for (int i = 0; i < databases.size(); i++) {
         review.add(

@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import java.util.UUID;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
@@ -9,6 +8,7 @@ import io.raftoral.workflow.StartOptions;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

@@ -1,11 +1,11 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.workflow.client.RunTargets;
-import picocli.CommandLine.Mixin;
 import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.client.RunTargets;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options for an action's target run, caller identity and request ID. */
@@ -35,7 +35,9 @@ final class TargetRunOptions {
     return number == null ? acting : acting.forRun(number);
   }
 
-  /** Selects the current run unless {@code --run} is given, so that all requests concern one run. */
+  /**
+   * Selects the current run unless {@code --run} is given, so that all requests concern one run.
+   */
   void pin(RaftoralClient client, String id) {
     if (number == null && RunTargets.areSupported(client)) {
       number = client.describe(id).summary().run();

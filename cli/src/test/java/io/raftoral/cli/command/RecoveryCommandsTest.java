@@ -4,10 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Callable;
-import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.Raftoral;
@@ -15,7 +11,9 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
@@ -23,6 +21,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -68,12 +68,13 @@ class RecoveryCommandsTest {
           return "";
         };
     return String.valueOf(
-        (Object) switch (id) {
-          case "all" -> context.all(List.of(done, sleeping, waiting));
-          case "limited" -> context.all(List.of(done, waiting, sleeping), 1);
-          case "race" -> context.race(List.of(never, both));
-          default -> context.all(List.of(sleeping, () -> context.race(List.of(both, never))));
-        });
+        (Object)
+            switch (id) {
+              case "all" -> context.all(List.of(done, sleeping, waiting));
+              case "limited" -> context.all(List.of(done, waiting, sleeping), 1);
+              case "race" -> context.race(List.of(never, both));
+              default -> context.all(List.of(sleeping, () -> context.race(List.of(both, never))));
+            });
   }
 
   private String book(WorkflowContext context, String entry) {
@@ -95,7 +96,7 @@ class RecoveryCommandsTest {
         .dataDir(directory.resolve(data))
         .register(ECHO)
         .register(CHARGE)
-.register(parallel)
+        .register(parallel)
         .start();
   }
 
@@ -253,7 +254,13 @@ class RecoveryCommandsTest {
       ids.forEach(id -> node.client().start(parallel, id, id));
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(() -> ids.stream().flatMap(node.client()::history).filter(entry -> entry.kind().equals("effect")).count() == ids.size());
+          .until(
+              () ->
+                  ids.stream()
+                          .flatMap(node.client()::history)
+                          .filter(entry -> entry.kind().equals("effect"))
+                          .count()
+                      == ids.size());
       node.client().backup(directory.resolve("backup"), false);
       assertThatThrownBy(() -> node.client().restart("all", 1)).hasMessageContaining("unjoined");
     }
@@ -265,22 +272,27 @@ class RecoveryCommandsTest {
       client.signal("race", "go", "processed", "\"skipped\"");
       for (String id : ids) {
         client.signal(id, "go", "resent", "\"lost\"");
-        assertThat(recovery(node, "resolve", id.equals("race") ? "--skip=processed" : "--redo", id).out())
+        assertThat(
+                recovery(node, "resolve", id.equals("race") ? "--skip=processed" : "--redo", id)
+                    .out())
             .contains("resumed with new operation keys");
       }
       for (String id : ids) {
         var restarted = client.describe(id);
         assertThat(client.handle(id).result())
-            .contains(id + "/" + restarted.previous() + "/", id + "/" + restarted.summary().run() + "/");
+            .contains(
+                id + "/" + restarted.previous() + "/", id + "/" + restarted.summary().run() + "/");
       }
-      assertThat(ledger).containsExactlyInAnyOrder("all lost", "limited lost", "race lost", "nested lost");
+      assertThat(ledger)
+          .containsExactlyInAnyOrder("all lost", "limited lost", "race lost", "nested lost");
     }
   }
 
   @Test
   void anUnknownOutcomeNamesTheRequestIdThatMakesARetrySafe() {
     try (RaftoralNode node = startHeld()) {
-      List<String> start = List.of("workflow", "start", "echo", "a", "--input=null", "--update=note=1");
+      List<String> start =
+          List.of("workflow", "start", "echo", "a", "--input=null", "--update=note=1");
       List<String> update = List.of("workflow", "update", "a", "note", "--value=1");
       for (List<String> command : List.of(start, update)) {
         // A held run never answers. On a busy machine, the request may not even arrive in time.

@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.function.UnaryOperator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,7 +62,8 @@ class RecoveryFilesTest {
               OperationRecords.read(
                   file("key\n" + form.replace("%s", key + (i % 7 == 0 ? "-refund" : ""))),
                   "shop",
-                  "1f", SHORTEST))
+                  "1f",
+                  SHORTEST))
           .containsOnlyKeys(key);
     }
   }
@@ -84,7 +85,8 @@ class RecoveryFilesTest {
             "shop-1f/\\u00fc/1/2",
             "SHOP-1F/W/1/2",
             "shop-1f/w,shop-1f/v/1/2")) {
-      assertThatThrownBy(() -> OperationRecords.read(file("shop-1f/w/1/2\n" + key), "shop", "1f", SHORTEST))
+      assertThatThrownBy(
+              () -> OperationRecords.read(file("shop-1f/w/1/2\n" + key), "shop", "1f", SHORTEST))
           .hasMessageContaining("file:2");
     }
     assertThatThrownBy(() -> OperationRecords.read(file("order-7,100"), "shop", "1f", SHORTEST))

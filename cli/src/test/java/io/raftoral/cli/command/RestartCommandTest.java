@@ -3,12 +3,8 @@ package io.raftoral.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.List;
-import java.util.Map;
-import java.io.StringWriter;
-import java.io.PrintWriter;
-import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.RaftoralCli;
+import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.Raftoral;
@@ -19,9 +15,13 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -171,7 +171,12 @@ class RestartCommandTest {
   void aTriggerStartsOneRunPerRequestId() {
     node.client()
         .schedules()
-        .create("manual", ScheduleTiming.every(Duration.ofDays(1)), "order", "false", ScheduleOptions.DEFAULT);
+        .create(
+            "manual",
+            ScheduleTiming.every(Duration.ofDays(1)),
+            "order",
+            "false",
+            ScheduleOptions.DEFAULT);
     node.client().schedules().pause("manual");
     for (String option : List.of(" --request-id a", " --request-id a", "", "")) {
       assertThat(run("schedule trigger manual" + option).err()).isEmpty();

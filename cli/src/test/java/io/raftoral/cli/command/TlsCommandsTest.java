@@ -159,7 +159,8 @@ class TlsCommandsTest {
     for (String cluster : new String[] {"raftoral", "shop"}) {
       generateCertificates(certs, "--cluster", cluster);
       String before = Files.readString(certs.resolve("client.pem"));
-      assertThat(CommandResult.of("certs", "--out=" + certs, "--console=localhost").exitCode()).isZero();
+      assertThat(CommandResult.of("certs", "--out=" + certs, "--console=localhost").exitCode())
+          .isZero();
       boolean renewed = !Files.readString(certs.resolve("client.pem")).equals(before);
       assertThat(renewed).as(cluster).isEqualTo(cluster.equals("raftoral"));
     }

@@ -153,9 +153,7 @@ public final class RestoreReconciler {
    */
   public List<String> selectKeys(List<String> candidates) {
     List<String> known =
-        candidates.stream()
-            .filter(key -> isOfKnownWorkflow(StepKey.encode(key)))
-            .toList();
+        candidates.stream().filter(key -> isOfKnownWorkflow(StepKey.encode(key))).toList();
     if (!known.isEmpty()) {
       return known;
     }
@@ -163,7 +161,9 @@ public final class RestoreReconciler {
     if (lost.size() > 1) {
       warnOfAmbiguity(lost.get(1), "all of it is one key", runOf(lost.get(1)));
     }
-    return lost.isEmpty() ? candidates : candidates.subList(0, candidates.indexOf(lost.getFirst()) + 1);
+    return lost.isEmpty()
+        ? candidates
+        : candidates.subList(0, candidates.indexOf(lost.getFirst()) + 1);
   }
 
   private boolean isOfKnownWorkflow(String key) {
@@ -180,7 +180,12 @@ public final class RestoreReconciler {
   private void warnOfAmbiguity(String key, String condition, StepKey.Run run) {
     if (reportedAmbiguities.add(condition)) {
       warnings.add(
-          "the key " + key + " is ambiguous: if " + condition + ", add \"" + run.workflowId()
+          "the key "
+              + key
+              + " is ambiguous: if "
+              + condition
+              + ", add \""
+              + run.workflowId()
               + "\" and the other IDs of such keys to held.txt");
     }
   }
@@ -207,7 +212,10 @@ public final class RestoreReconciler {
       } else if (isLost(run.number()) && readings.isEmpty()) {
         readings.add(key);
       } else if (isLost(run.number())) {
-        warnOfAmbiguity(StepKey.decoded(externalKey), "your application appends a slash and a number to operation keys", run);
+        warnOfAmbiguity(
+            StepKey.decoded(externalKey),
+            "your application appends a slash and a number to operation keys",
+            run);
       }
       key = key.substring(0, key.lastIndexOf('/'));
     }

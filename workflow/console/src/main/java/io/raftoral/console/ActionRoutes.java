@@ -1,6 +1,5 @@
 package io.raftoral.console;
 
-import io.raftoral.workflow.client.RunTargets;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.Values.Payload;
 import io.raftoral.console.web.Call;
@@ -23,6 +22,7 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.access.Permission;
+import io.raftoral.workflow.client.RunTargets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -293,7 +293,10 @@ final class ActionRoutes {
     }
     long run = target(call);
     RaftoralClient acting = clientFor(call);
-    if (run == 0 && requestedPosition == null && !call.dryRun() && RunTargets.areSupported(client)) {
+    if (run == 0
+        && requestedPosition == null
+        && !call.dryRun()
+        && RunTargets.areSupported(client)) {
       // The suggested position is valid only for the run that it is computed from.
       run = client.describe(id).summary().run();
       acting = acting.forRun(run);

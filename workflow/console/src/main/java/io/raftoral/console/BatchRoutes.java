@@ -17,7 +17,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.base.ShellWords;
-import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.client.RunTargets;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -125,7 +125,8 @@ final class BatchRoutes {
               Targets targets = targets(start, asOf);
               // A retry applies to any run, and older members support neither queues nor run
               // numbers.
-              boolean usesRunNumbers = action != BatchAction.RETRY && supportsRunNumbers();
+              boolean usesRunNumbers =
+                  action != BatchAction.RETRY && RunTargets.areSupported(client);
               EndingOrder order =
                   task.ends() && usesRunNumbers
                       ? EndingOrder.of(client, targets.workflows(), targets.found())
@@ -178,11 +179,6 @@ final class BatchRoutes {
     }
     batches.resume(batch);
     return startedResponse(batch);
-  }
-
-  private boolean supportsRunNumbers() {
-    return client.clusterStatus(false).nodes().stream()
-        .anyMatch(node -> FormatFeature.RUN_TARGETS.isIn(node.format()));
   }
 
   /**

@@ -239,7 +239,9 @@ final class RestartCommands {
     long signalCount =
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
     JournalCopy copy = copyJournal(source, position, request.dropsSignals());
-    if (!source.cooperative() && copy.forkedAt != JournalCopy.JOINED && !isHeldAt(source, head, position)) {
+    if (!source.cooperative()
+        && copy.forkedAt != JournalCopy.JOINED
+        && !isHeldAt(source, head, position)) {
       // The join would select its deciding branch again, among branches whose outcomes depend on
       // the old decision.
       throw RequestErrors.badRequest(
@@ -381,7 +383,11 @@ final class RestartCommands {
                 : branch.path().getFirst().position();
         if (mainPosition <= position) {
           copy.trackFork(branch, mainPosition, branchEntry.entry().outcome());
-          copy.add(source, branch, branchEntry.entry(), branch.path().isEmpty() && mainPosition == position);
+          copy.add(
+              source,
+              branch,
+              branchEntry.entry(),
+              branch.path().isEmpty() && mainPosition == position);
         } else if (branchEntry.entry().outcome() instanceof Outcome.Received received) {
           long copiedAt =
               branchEntry.entry().author().incarnation() == 0
