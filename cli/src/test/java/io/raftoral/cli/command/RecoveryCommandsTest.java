@@ -68,13 +68,12 @@ class RecoveryCommandsTest {
           return "";
         };
     return String.valueOf(
-        (Object)
-            switch (id) {
-              case "all" -> context.all(List.of(done, sleeping, waiting));
-              case "limited" -> context.all(List.of(done, waiting, sleeping), 1);
-              case "race" -> context.race(List.of(never, both));
-              default -> context.all(List.of(sleeping, () -> context.race(List.of(both, never))));
-            });
+        switch (id) {
+          case "all" -> context.all(List.of(done, sleeping, waiting));
+          case "limited" -> context.all(List.of(done, waiting, sleeping), 1);
+          case "race" -> context.race(List.of(never, both));
+          default -> context.all(List.of(sleeping, () -> context.race(List.of(both, never))));
+        });
   }
 
   private String book(WorkflowContext context, String entry) {
