@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,8 +27,6 @@ class RecoveryFilesTest {
           "7;%s;12/31/2026",
           " 7 | %s | x",
           "7,\"%s\"");
-  private static final UnaryOperator<List<String>> SHORTEST = keys -> keys.subList(0, 1);
-
   private final Random random = new Random(1);
   @TempDir private Path directory;
 
@@ -63,7 +60,7 @@ class RecoveryFilesTest {
                   file("key\n" + form.replace("%s", key + (i % 7 == 0 ? "-refund" : ""))),
                   "shop",
                   "1f",
-                  SHORTEST))
+                  keys -> keys.subList(0, 1)))
           .containsOnlyKeys(key);
     }
   }
@@ -86,10 +83,15 @@ class RecoveryFilesTest {
             "SHOP-1F/W/1/2",
             "shop-1f/w,shop-1f/v/1/2")) {
       assertThatThrownBy(
-              () -> OperationRecords.read(file("shop-1f/w/1/2\n" + key), "shop", "1f", SHORTEST))
+              () ->
+                  OperationRecords.read(
+                      file("shop-1f/w/1/2\n" + key), "shop", "1f", keys -> keys.subList(0, 1)))
           .hasMessageContaining("file:2");
     }
-    assertThatThrownBy(() -> OperationRecords.read(file("order-7,100"), "shop", "1f", SHORTEST))
+    assertThatThrownBy(
+            () ->
+                OperationRecords.read(
+                    file("order-7,100"), "shop", "1f", keys -> keys.subList(0, 1)))
         .hasMessageContaining("no operation key");
   }
 }
