@@ -2,40 +2,56 @@ package io.raftoral.simulation.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.FinishedRun;
+import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RunMatches;
+import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.state.apply.Applier;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyTable;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.LargeValues;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request.ChangeRecovery;
-import java.lang.reflect.Field;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Simulated clusters with bursts that exceed the production sizes of the replicated state's pages,
- * scans, caches and budgets. Each burst is interrupted by a failover, a snapshot and a power cut.
+ * scans, caches and budgets. Work in steps is interrupted by a failover, a snapshot and a power
+ * cut.
  */
 class BurstsIT {
   private static final long SEED = Long.getLong("bursts.seed", 1);
@@ -162,12 +178,22 @@ class BurstsIT {
     interruptSteps(() -> cluster.client.terminate("parent", "stop"));
     assertThat(openRuns()).isZero();
     assertThat(queue().running()).isZero();
+    RunSearch search =
+        RunSearch.ALL.withParent("parent").withStatuses(Set.of(RunStatus.TERMINATED));
+    cluster.await("the index", () -> cluster.client.search(search).index().complete());
+    RunMatches page = cluster.client.search(search);
+    List<RunMatches.Match> found = new ArrayList<>(page.matches());
+    while (!page.nextPageToken().isEmpty()) {
+      page = cluster.client.search(search.after(page));
+      found.addAll(page.matches());
+    }
+    assertThat(found).hasSize(count).doesNotHaveDuplicates();
   }
 
   /** Exceeds the budget in bytes, the carried request IDs, journal reads and point deletes. */
   @Test
   void aLargeInboxReachesTheNextRunInOrder() {
-    List<String> items = startReader(1_100);
+    List<String> items = startReader(1_100, BURST_BYTES);
 
     interruptSteps(() -> continueReader(items));
 
@@ -177,7 +203,7 @@ class BurstsIT {
 
   @Test
   void aLargeHeldInboxIsReordered() {
-    List<String> items = new ArrayList<>(startReader(200));
+    List<String> items = new ArrayList<>(startReader(200, BURST_BYTES));
     cluster = cluster.restore(SEED, cluster.backup(cluster.leader()), true);
     Collections.shuffle(items, new Random(SEED));
     List<String> ids = new ArrayList<>(items);
@@ -216,13 +242,176 @@ class BurstsIT {
     assertThat(queue().begun()).isZero();
     cluster.client.schedules().delete("s");
     cluster.skip(Duration.ofHours(1));
-    cluster.await("retention", () -> cluster.engine(cluster.leader()).status().endedRuns() == 0);
+    cluster.await("retention", () -> endedRuns() == 0);
   }
 
-  private List<String> startReader(int count) {
+  /** Each run starts the next as its child. The last two wait in the queue and for a signal. */
+  private WorkflowType<String, String> link() {
+    return type(
+        "link",
+        (context, input) -> {
+          int left = Integer.parseInt(input);
+          if (left > 0) {
+            context.startChild(link(), "l" + left, Integer.toString(left - 1));
+          } else {
+            context.startChild(IDLE, "queued", "", QUEUE);
+            context.receive("call", String.class);
+            context.sideEffect("call", Boolean.class, _ -> calls.add("last")).call();
+          }
+          return context.receive("never", String.class);
+        });
+  }
+
+  /** The smaller budget keeps the cascade from coming within reach of the last runs at once. */
+  @Test
+  void aDescendantBeyondTheLimitOfAncestorsGetsNoPermitAndStartsNoSideEffect() {
+    replaceCluster(IDLE, link());
+    cluster.stepBytes = 20L * DeferredWork.RUN_BYTES;
+    cluster.start();
+    createPausedQueue();
+    int depth = DeferredWork.MAX_ANCESTORS + 1_000;
+    cluster.client.start(link(), "root", Integer.toString(depth));
+    runUntil("the chain is complete", () -> openRuns() == depth + 2);
+
+    cluster.client.terminate("root", "stop");
+    cluster.client.queues().resume("q");
+    cluster.client.handle("l1").signal("call", "");
+
+    assertThat(openRuns()).isGreaterThan(DeferredWork.MAX_ANCESTORS);
+    awaitOpenRuns(0);
+    assertThat(List.of(queue().begun(), calls)).containsExactly(0L, Set.of());
+  }
+
+  /** Exceeds the predecessors of a recovered timeout, and the migration and export batches. */
+  @Test
+  void aLongLoopOfAnOldFormatIsMigratedExportedAndDeleted() {
+    int count = 2_200;
+    WorkflowType<Integer, String> loop =
+        WorkflowType.of(
+            "loop",
+            1,
+            Integer.class,
+            String.class,
+            (context, left) ->
+                left > 0
+                    ? context.continueAsNew(left - 1)
+                    : context.receive("never", String.class));
+    replaceCluster(loop);
+    cluster.settings = (_, config) -> config.withFormat(Format.THIRD);
+    cluster
+        .start()
+        .client
+        .start(loop, "loop", count, StartOptions.DEFAULT.withTimeout(Duration.ofHours(2)));
+    cluster.await("the loop", () -> endedRuns() == count);
+
+    Set<Long> exported = new HashSet<>();
+    cluster.exporters = Map.of("all", runs -> runs.forEach(run -> exported.add(run.run())));
+    cluster.settings = (_, config) -> config.withRetentionMs(Duration.ofHours(6).toMillis());
+    for (int node : NODES) {
+      cluster.control.kill(node);
+      cluster.control.restart(node);
+      cluster.announce(node);
+    }
+    cluster.await("the export", () -> exported.size() == count);
+    cluster.skip(Duration.ofHours(1));
+    cluster.client.restart("loop", 0);
+    cluster.skip(Duration.ofMinutes(110));
+    assertThat(openRuns()).isOne();
+    cluster.skip(Duration.ofMinutes(10));
+    awaitOpenRuns(0);
+    assertReplicasAgree();
+
+    cluster.skip(Duration.ofDays(1));
+    cluster.await("retention", () -> endedRuns() == 0);
+    assertThat(exported).hasSize(count + 2);
+  }
+
+  /**
+   * Exceeds the pages of a history and a restart, the parts of an export, and the unindexed request
+   * IDs.
+   */
+  @Test
+  void aLongJournalIsRestartedReadAndExported() {
+    Map<Long, Integer> exportedBytes = new HashMap<>();
+    replaceCluster(READER);
+    cluster.exporters =
+        Map.of(
+            "all",
+            runs -> {
+              for (FinishedRun run : runs) {
+                try (InputStream history = run.openHistory()) {
+                  exportedBytes.put(run.run(), history.readAllBytes().length);
+                }
+              }
+            });
+    cluster.start().client.start(READER, "reader", "");
+    for (int i = 0; i < 10_000; i++) {
+      cluster.client.start(
+          READER,
+          "reader",
+          "",
+          StartOptions.DEFAULT.withRequestId("s" + i).withIdReuse(IdReuse.IF_ENDED));
+    }
+    List<String> items = startReader(2_200, 1 << 20);
+    continueReader(items);
+    assertHasRead(items);
+
+    cluster.client.restart("reader", 1_100);
+
+    assertHasRead(items);
+    assertThat(cluster.client.history("reader").count()).isEqualTo(items.size() + 1L);
+    cluster.await("the export", () -> exportedBytes.size() == 3);
+    assertThat(exportedBytes.values()).allMatch(bytes -> bytes > 1 << 20);
+  }
+
+  /** Exceeds the listing pages and state scans of the payload collector. */
+  @Test
+  void onlyUnusedPayloadsAreCollected(@TempDir Path directory) throws IOException {
+    PayloadStore store =
+        PayloadStore.of(ObjectStore.directory(directory))
+            .withThresholdBytes(1_024)
+            .withBackupWindow(Duration.ofHours(1));
+    replaceCluster(READER);
+    cluster.settings = (_, config) -> config.withEnvelopes(Envelopes.of(null).withStore(store));
+    cluster.start();
+    startReader(1_000, 2 << 20);
+    cluster.client.terminate("reader", "unused");
+    cluster.client.delete("reader");
+    List<String> items = startReader(2_000, 3 << 20);
+
+    for (int pass = 0; pass < 2; pass++) {
+      cluster.skip(Duration.ofDays(1));
+      // Skipped time does not count towards the collector's next check.
+      cluster.run(Duration.ofMinutes(11).toMillis());
+    }
+
+    try (Stream<Path> files = Files.walk(directory)) {
+      assertThat(
+              files
+                  .filter(file -> file.getFileName().toString().matches(LargeValues.FILE_NAME))
+                  .count())
+          .isEqualTo(2_000);
+    }
+    continueReader(items);
+    // This client has no payload store from which to read the result.
+    RunSearch completed = RunSearch.ALL.withStatuses(Set.of(RunStatus.COMPLETED));
+    cluster.await(
+        "all items are read", () -> !cluster.client.search(completed).matches().isEmpty());
+  }
+
+  private void replaceCluster(WorkflowType<?, ?>... types) {
+    NODES.forEach(cluster.control::kill);
+    cluster = new RestorableCluster(SEED, false, types);
+  }
+
+  private long endedRuns() {
+    return cluster.engine(cluster.leader()).status().endedRuns();
+  }
+
+  private List<String> startReader(int count, int bytes) {
     cluster.client.start(READER, "reader", "");
     List<String> items = IntStream.range(0, count).mapToObj(i -> "i" + i).toList();
-    String padding = " ".repeat(BURST_BYTES / count);
+    String padding = " ".repeat(bytes / count);
     items.forEach(
         item -> cluster.client.signal("reader", "item", item, '"' + item + padding + '"'));
     return items;
@@ -255,7 +444,7 @@ class BurstsIT {
   }
 
   private void interruptSteps(Runnable request) {
-    interrupt(request, this::nextStep);
+    interrupt(request, cluster::nextStep);
   }
 
   /**
@@ -314,16 +503,5 @@ class BurstsIT {
       cluster.run(1);
     }
     assertThat(condition.getAsBoolean()).as(what).isTrue();
-  }
-
-  /** Reading this from the store would write the open batch. */
-  private long nextStep(int node) {
-    try {
-      Field applier = WorkflowEngine.class.getDeclaredField("applier");
-      applier.setAccessible(true);
-      return ((Applier) applier.get(cluster.engine(node))).nextStep();
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("the engine has no applier", e);
-    }
   }
 }
