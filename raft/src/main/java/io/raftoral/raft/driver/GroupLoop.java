@@ -587,6 +587,7 @@ final class GroupLoop {
               + metadata.index()
               + " installed, but it was never received");
     }
+    soleVoter = isSoleVoter(metadata.confState());
     receiver.install(
         applyQueue,
         () -> {

@@ -2,6 +2,7 @@ package io.raftoral.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RaftConfig;
 import io.raftoral.raft.driver.TestCluster.Node;
@@ -14,6 +15,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the driver's linearizable reads, leader lease and leadership confirmations. */
 @Timeout(60)
@@ -423,6 +426,38 @@ class DriverReadTest {
     assertThat(leader.leaseUntilNanos() - leader.nanos).isBetween(0L, 10 * TICK);
     leader.nanos += 100 * TICK;
     assertThat(leader.leaseUntilNanos()).isEqualTo(Long.MIN_VALUE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void formerSoleVoterHasALimitedLeaseAfterCatchingUp(boolean fromSnapshot) {
+    TestCluster cluster = new TestCluster(3, 1);
+    cluster.groups = config -> fromSnapshot ? config.withCompaction(5, 1 << 20, 0) : config;
+    cluster.statesWriteThrough = true;
+    Node first = cluster.start().elect(1);
+    for (long voter = 2; voter <= 3; voter++) {
+      first.change(ConfChange.simple(ConfChange.Kind.ADD_VOTER, voter));
+      cluster.ticks(15);
+    }
+    IntStream.range(0, 20).forEach(i -> first.propose("command " + i));
+    cluster.bootstrap = BootstrapPolicy.NEVER;
+    first.loseData();
+    Node interim = cluster.elect();
+    cluster.sent.clear();
+    first.start();
+    cluster.ticks(TestCluster.ELECTION);
+    assertThat(cluster.sentKinds().contains(Message.InstallSnapshot.class)).isEqualTo(fromSnapshot);
+    interim.group().transferLeadership(first.id);
+    cluster.ticks(5);
+    long term = first.status().term();
+    assertThat(first.group().leaseUntilNanos(term)).isGreaterThan(first.nanos);
+
+    first.paused = first.isolated = true;
+    long pausedAt = interim.nanos;
+    assertThat(cluster.elect().status().term()).isGreaterThan(term);
+    first.nanos += interim.nanos - pausedAt;
+
+    assertThat(first.group().leaseUntilNanos(term)).isLessThan(first.nanos);
   }
 
   @Test

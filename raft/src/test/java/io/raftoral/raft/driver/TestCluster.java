@@ -3,6 +3,7 @@ package io.raftoral.raft.driver;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RaftConfig;
 import io.raftoral.raft.Status;
@@ -57,6 +58,8 @@ final class TestCluster {
 
   /** How groups are configured. */
   UnaryOperator<GroupConfig> groups = UnaryOperator.identity();
+
+  BootstrapPolicy bootstrap = BootstrapPolicy.MAJORITY;
 
   /** How drivers are configured. */
   UnaryOperator<DriverConfig> drivers = config -> config.withTransfer(transfer(1000));
@@ -262,7 +265,11 @@ final class TestCluster {
         machine.writesThrough = statesWriteThrough;
         groupsById.put(
             group,
-            driver.open(group, groups.apply(GroupConfig.of(raft, members, random)), machine));
+            driver.open(
+                group,
+                groups.apply(GroupConfig.of(raft, members, random)),
+                machine,
+                () -> bootstrap));
       }
       running = true;
     }
