@@ -366,11 +366,20 @@ public final class Handshake {
     checkOrigin(welcome.getNodeName(), welcome.getOrigin(), self);
   }
 
-  /** Checks the version and cluster of a Welcome that a client received. */
-  static void checkClientWelcome(Welcome welcome, String cluster) throws ProtocolException {
+  /**
+   * Checks a Welcome that a client received. A stale or wrong address can lead to another member,
+   * so the node must be the Hello's target, if there is one.
+   */
+  static void checkClientWelcome(Welcome welcome, Hello hello) throws ProtocolException {
     checkVersion(welcome);
-    if (!cluster.isEmpty()) {
-      checkCluster(welcome.getCluster(), cluster);
+    if (!hello.getCluster().isEmpty()) {
+      checkCluster(welcome.getCluster(), hello.getCluster());
+    }
+    String target = hello.getTargetName();
+    if (!target.isEmpty() && !target.equals(welcome.getNodeName())) {
+      throw new ProtocolException(
+          CloseCode.CLOSE_CODE_WRONG_NODE,
+          "wanted " + target + " but " + welcome.getNodeName() + " answered");
     }
   }
 

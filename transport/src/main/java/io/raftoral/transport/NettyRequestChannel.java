@@ -285,7 +285,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
 
   @Override
   void checkWelcome(Welcome welcome) throws ProtocolException {
-    Handshake.checkClientWelcome(welcome, hello().getCluster());
+    Handshake.checkClientWelcome(welcome, hello());
   }
 
   @Override

@@ -159,6 +159,7 @@ final class NodeContext {
           Hello hello =
               Handshake.clientHello(config.cluster(), config.node()).toBuilder()
                   .setControl(lane.control())
+                  .setTargetName(peer.name())
                   .setNodeId(config.nodeId())
                   .setIncarnation(config.incarnation())
                   .setOrigin(config.origin())

@@ -417,6 +417,33 @@ class RequestTest {
   }
 
   @Test
+  void requestsForAMemberNeverReachAnotherNodeAtItsAddress() {
+    TestNode caller = echo();
+    TestNode wanted =
+        TestNode.start(
+            2,
+            config -> config.withIncarnation(1),
+            (body, timeoutMs, reply) -> reply.send(new byte[] {2}));
+    TestNode other =
+        TestNode.start(
+            3, UnaryOperator.identity(), (body, timeoutMs, reply) -> reply.send(new byte[] {3}));
+    resources.addAll(List.of(wanted, other));
+    var stale = TestNode.peers(List.of(caller));
+    stale.put(2L, new PeerAddress("n2", "127.0.0.1", other.port()));
+    caller.transport.updatePeers(stale);
+    var channels = List.of(caller.transport.requestChannel(2), caller.transport.controlChannel(2));
+    var early = channels.stream().map(each -> each.request(new byte[1], LONG_TIMEOUT)).toList();
+    await().until(() -> early.stream().allMatch(CompletableFuture::isDone));
+
+    wanted.transport.updatePeers(TestNode.peers(List.of(caller, wanted)));
+    await().until(() -> caller.transport.foundElsewhere(2) != null);
+
+    channels.forEach(
+        each -> assertThat(each.request(new byte[1], LONG_TIMEOUT).join()).containsExactly(2));
+    early.forEach(response -> assertFailed(response, Reason.REFUSED, false));
+  }
+
+  @Test
   void connectAheadOpensChannelsBeforeTheFirstRequest() {
     List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
     resources.addAll(nodes);
