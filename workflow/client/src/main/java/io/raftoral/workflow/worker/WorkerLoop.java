@@ -734,17 +734,30 @@ final class WorkerLoop implements Worker {
             handler,
             execution,
             progress -> update(() -> onProgress(task, progress)));
-    task.interrupt =
-        runtime.spawn(
-            () -> {
-              Result result = Result.UNKNOWN;
-              try {
-                result = runner.run(() -> mayStart(task), () -> task.stopped);
-              } finally {
-                Result outcome = result;
-                update(() -> onFinished(task, outcome, runner.counted(), runner.hasDeclined()));
-              }
-            });
+    Runnable body =
+        () -> {
+          Result result = Result.UNKNOWN;
+          try {
+            result = runner.run(() -> mayStart(task), () -> task.stopped);
+          } finally {
+            Result outcome = result;
+            update(() -> onFinished(task, outcome, runner.counted(), runner.hasDeclined()));
+          }
+        };
+    try {
+      task.interrupt = runtime.spawn(body);
+    } catch (OutOfMemoryError noThread) {
+      // The delay keeps this worker from taking the task again in a tight loop.
+      actions.add(
+          () ->
+              runtime.schedule(
+                  retryMs, () -> update(() -> onFinished(task, null, Map.of(), false))));
+      LOG.warn(
+          "Worker {} releases {}, because it cannot start a thread ({}). Lower its concurrency, or raise the limits of its process",
+          name,
+          task.description,
+          noThread.getMessage());
+    }
   }
 
   /**

@@ -1,0 +1,110 @@
+package io.raftoral.workflow.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.proto.Roster;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectProgress;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.TaskExecution;
+import io.raftoral.workflow.wire.TaskReport;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class WorkerLoopTest {
+  @Test
+  void tasksThatGetNoThreadAreReleased() {
+    ExhaustedRuntime runtime = new ExhaustedRuntime();
+    Worker worker =
+        new WorkerBuilder(() -> runtime, Envelopes.NONE)
+            .handle(TaskType.of("mail", String.class, String.class), (input, effect) -> input)
+            .start();
+
+    while (runtime.nowMs < 60_000) {
+      Timer next = runtime.timers.remove();
+      runtime.nowMs = next.dueMs();
+      next.action().run();
+    }
+
+    assertThat(runtime.reports)
+        .usingRecursiveFieldByFieldElementComparator()
+        .containsExactlyInAnyOrder(TaskReport.release("n1.a.1"), TaskReport.release("n1.a.2"));
+    assertThat(worker.running()).isZero();
+  }
+
+  private record Timer(long dueMs, Runnable action) {}
+
+  /** A process at its thread limit, whose node hands out two tasks. */
+  private static final class ExhaustedRuntime implements WorkerRuntime {
+    final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueMs));
+    final List<TaskReport> reports = new ArrayList<>();
+    long nowMs;
+    private List<TaskExecution> waiting = List.of(execution("n1.a.1"), execution("n1.a.2"));
+
+    private static TaskExecution execution(String id) {
+      EffectContext effect =
+          new EffectContext(
+              "w", "mail", 1, "i", "o", 1, "n1", EffectProgress.NONE, "order", Map.of());
+      return new TaskExecution(id, "null".getBytes(UTF_8), new byte[0], effect, Map.of(), 1024);
+    }
+
+    @Override
+    public CompletableFuture<Answer> send(String address, Request request, long timeoutMs) {
+      CompletableFuture<Answer> response = new CompletableFuture<>();
+      if (request instanceof Request.AskMembers) {
+        response.complete(new Answer.Members(Roster.NONE, Map.of("n1", 1L), ""));
+      } else if (request instanceof Request.ExchangeTasks exchange) {
+        reports.addAll(exchange.reports());
+        response.complete(new Answer.TaskBatch(waiting, Map.of(), false));
+        waiting = List.of();
+      } else if (!waiting.isEmpty()) {
+        response.complete(new Answer.Accepted());
+      }
+      return response;
+    }
+
+    @Override
+    public Runnable spawn(Runnable task) {
+      throw new OutOfMemoryError("unable to create native thread");
+    }
+
+    @Override
+    public long nowMs() {
+      return nowMs;
+    }
+
+    @Override
+    public long randomLong() {
+      return 1;
+    }
+
+    @Override
+    public void schedule(long delayMs, Runnable action) {
+      timers.add(new Timer(nowMs + delayMs, action));
+    }
+
+    @Override
+    public void sleep(long durationMs) {}
+
+    @Override
+    public boolean isDisconnected() {
+      return false;
+    }
+
+    @Override
+    public void await(CompletableFuture<?> future) {}
+
+    @Override
+    public void close() {}
+  }
+}
