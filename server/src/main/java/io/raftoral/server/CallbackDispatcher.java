@@ -77,8 +77,10 @@ final class CallbackDispatcher {
 
   CallbackDispatcher(String threadPrefix) {
 
-    ThreadFactory factory =
-        Thread.ofPlatform().daemon().name(threadPrefix + "-callbacks").factory();
+    this(threadPrefix, Thread.ofPlatform().daemon().name(threadPrefix + "-callbacks").factory());
+  }
+
+  CallbackDispatcher(String threadPrefix, ThreadFactory factory) {
     overflow = Thread.ofVirtual().name(threadPrefix + "-callbacks").factory();
     threads =
         new ThreadPoolExecutor(
@@ -118,8 +120,12 @@ final class CallbackDispatcher {
     backlogBytes += bytes;
     if (drainer == null) {
       Object token = new Object();
+      try {
+        threads.execute(() -> drain(token));
+      } catch (OutOfMemoryError noPlatformThread) {
+        overflow.newThread(() -> drain(token)).start();
+      }
       drainer = token;
-      threads.execute(() -> drain(token));
     }
     if (!watching) {
       check();
@@ -170,9 +176,12 @@ final class CallbackDispatcher {
       delayChecks = 0;
       drainer = null;
     }
-    watching = !queue.isEmpty();
-    if (watching) {
+    watching = false;
+    if (!queue.isEmpty()) {
+      // If the thread cannot start, the next completion tries again.
+      watchdog.prestartCoreThread();
       var ignored = watchdog.schedule(this::check, CHECK_MS, TimeUnit.MILLISECONDS);
+      watching = true;
     }
   }
 }

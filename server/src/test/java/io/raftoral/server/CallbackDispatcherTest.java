@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,27 @@ class CallbackDispatcherTest {
     CompletableFuture<?> done = dispatcher.dispatch(source).thenRun(callback);
     source.complete(true);
     return done;
+  }
+
+  @Test
+  void futuresCompleteDespiteAShortageOfThreads() {
+    AtomicBoolean exhausted = new AtomicBoolean(true);
+    CallbackDispatcher limited =
+        new CallbackDispatcher(
+            "test",
+            task -> {
+              if (exhausted.get()) {
+                throw new OutOfMemoryError("unable to create native thread");
+              }
+              return Thread.ofPlatform().daemon().unstarted(task);
+            });
+    var first = limited.dispatch(CompletableFuture.completedFuture(1));
+    var second = limited.dispatch(CompletableFuture.completedFuture(2));
+    exhausted.set(false);
+    var third = limited.dispatch(CompletableFuture.completedFuture(3));
+
+    assertThat(third).succeedsWithin(Duration.ofSeconds(20));
+    assertThat(first.join() + second.join()).isEqualTo(3);
   }
 
   @Test
