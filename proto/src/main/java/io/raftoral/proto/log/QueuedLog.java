@@ -113,7 +113,8 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
     try {
       WRITER.execute(task);
       return true;
-    } catch (RejectedExecutionException e) {
+    } catch (RejectedExecutionException | OutOfMemoryError e) {
+      // The writer starts on demand, which fails while the process is at its thread limit.
       return false;
     }
   }

@@ -42,7 +42,12 @@ public final class Workers extends ThreadPoolExecutor {
       unfinishedTasks.decrementAndGet();
       throw new RejectedExecutionException(maxWaiting + " tasks are already queued");
     }
-    super.execute(task);
+    try {
+      super.execute(task);
+    } catch (OutOfMemoryError noThread) {
+      unfinishedTasks.decrementAndGet();
+      throw noThread;
+    }
   }
 
   @Override

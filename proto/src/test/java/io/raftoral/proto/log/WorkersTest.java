@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -38,5 +39,23 @@ class WorkersTest {
       workers.execute(() -> completedTasks.add(3));
     }
     assertThat(completedTasks).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void aTaskThatGetsNoThreadUsesNoCapacity() throws Exception {
+    AtomicBoolean exhausted = new AtomicBoolean(true);
+    try (Workers limited =
+        Workers.occasional(
+            0,
+            task -> {
+              if (exhausted.getAndSet(false)) {
+                throw new OutOfMemoryError("unable to create native thread");
+              }
+              return Thread.ofPlatform().unstarted(task);
+            })) {
+      assertThatThrownBy(() -> limited.execute(() -> {})).isInstanceOf(OutOfMemoryError.class);
+
+      assertThat(limited.submit(() -> 1).get()).isOne();
+    }
   }
 }
