@@ -35,6 +35,12 @@ record TestExportStore(Environment environment, List<String> testProfiles, Path 
 
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([^:}$]+)");
 
+  /** Placeholders that describe the process. A test does not choose a location by setting them. */
+  private static final Pattern PROCESS_PROPERTY =
+      Pattern.compile(
+          "(?i)raftoral.(node|cluster|mode|listen|advertise)|pid|server.port|file.separator"
+              + "|(spring.application|spring.profiles|random|user|os)\\..*");
+
   /** Returns null if there is no export, or if the test has chosen its location. */
   @Override
   public @Nullable ObjectStore get() {
@@ -48,7 +54,7 @@ record TestExportStore(Environment environment, List<String> testProfiles, Path 
                         PLACEHOLDER
                             .matcher(each.getValue().toString())
                             .results()
-                            .flatMap(name -> find(name.group(1)))))
+                            .map(match -> match.group(1)).filter(PROCESS_PROPERTY.asMatchPredicate().negate()).flatMap(this::find)))
             .toList();
     try {
       for (ConfigurationProperty each : location) {

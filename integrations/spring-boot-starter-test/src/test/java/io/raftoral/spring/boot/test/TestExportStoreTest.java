@@ -41,4 +41,31 @@ class TestExportStoreTest {
     assertThat(new TestExportStore(environment, List.of("ci"), directory).get() != null)
         .isEqualTo(isReplaced);
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3.prefix, raftoral.node, true",
+    "s3.bucket, raftoral.cluster, true",
+    "s3.prefix, spring.application.name, true",
+    "s3.prefix, spring.profiles.active, true",
+    "s3.prefix, random.uuid, true",
+    "s3.prefix, PID, true",
+    "directory, user.home, true",
+    "directory, raftoral.data-dir, false",
+    "directory, java.io.tmpdir, false",
+    "s3.endpoint, spring.cloud.aws.s3.endpoint, false"
+  })
+  void aPlaceholderThatDescribesTheProcessChoosesNoLocation(
+      String setting, String placeholder, boolean isReplaced) throws IOException {
+    Path file = directory.resolve("application.properties");
+    Files.writeString(file, "raftoral.export.json-lines." + setting + "=${" + placeholder + "}");
+    StandardEnvironment environment = new StandardEnvironment();
+    new PropertiesPropertySourceLoader()
+        .load("file", new FileSystemResource(file))
+        .forEach(environment.getPropertySources()::addLast);
+    TestPropertySourceUtils.addInlinedPropertiesToEnvironment(environment, placeholder + "=x");
+
+    assertThat(new TestExportStore(environment, List.of(), directory).get() != null)
+        .isEqualTo(isReplaced);
+  }
 }
