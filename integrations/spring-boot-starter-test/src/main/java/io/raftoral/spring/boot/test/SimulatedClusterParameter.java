@@ -7,6 +7,7 @@ import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
+import java.util.Arrays;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -14,7 +15,10 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
-/** Opens a simulated cluster for test methods that ask for one. */
+/**
+ * Opens a simulated cluster for test methods that ask for one. A test shares it with its {@code
+ * BeforeEach} and {@code AfterEach} methods. Several parameters of one method get a cluster each.
+ */
 final class SimulatedClusterParameter implements ParameterResolver, AfterEachCallback {
   private static final ExtensionContext.Namespace NAMESPACE =
       ExtensionContext.Namespace.create(SimulatedClusterParameter.class);
@@ -27,6 +31,26 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
 
   @Override
   public SimulatedCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    ExtensionContext.Store store = context.getStore(NAMESPACE);
+    // A constructor or a BeforeAll method has the class's store, which all of its tests can read.
+    if (context.getTestMethod().isEmpty()) {
+      SimulatedCluster cluster = open(context);
+      store.put(SimulatedCluster.class, cluster);
+      return cluster;
+    }
+    long ordinal =
+        Arrays.stream(parameter.getDeclaringExecutable().getParameterTypes(), 0, parameter.getIndex())
+            .filter(SimulatedCluster.class::equals)
+            .count();
+    SimulatedCluster cluster = store.get(ordinal, SimulatedCluster.class);
+    if (cluster == null) {
+      cluster = open(context);
+      store.put(ordinal, cluster);
+    }
+    return cluster;
+  }
+
+  private static SimulatedCluster open(ExtensionContext context) {
     WorkflowType<?, ?>[] types =
         SpringExtension.getApplicationContext(context)
             .getBean(Workflows.class)
@@ -55,17 +79,14 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
           .orderedStream()
           .forEach(builder::clientInterceptor);
     }
-    SimulatedCluster cluster = builder.build().open();
-    context.getStore(NAMESPACE).put(SimulatedCluster.class, cluster);
-    return cluster;
+    return builder.build().open();
   }
 
   /** Fails the test if an invariant was violated or a workflow diverged. */
   @Override
   public void afterEach(ExtensionContext context) {
-    SimulatedCluster cluster =
-        context.getStore(NAMESPACE).remove(SimulatedCluster.class, SimulatedCluster.class);
-    if (cluster != null) {
+    ExtensionContext.Store store = context.getStore(NAMESPACE);
+    for (long ordinal = 0; store.remove(ordinal) instanceof SimulatedCluster cluster; ordinal++) {
       cluster.close();
     }
   }

@@ -12,6 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
+import io.raftoral.workflow.RunFilter;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.RepeatedTest;
 
 @TestPropertySource(properties = "raftoral.payload-store.directory=only-in-production")
 @WorkflowTest(resetRuns = true, simulateInterceptors = true)
@@ -42,5 +45,20 @@ class WorkflowSliceTest {
     given(bank.charge("o-2")).willReturn("x".repeat(1_100_000));
     assertThat(client.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
     assertThat(cluster.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
+  }
+
+  @Nested
+  class WithAPreparedCluster {
+    @BeforeEach
+    void startRun(SimulatedCluster cluster) {
+      assertThat(cluster.client().stream(RunFilter.ALL)).isEmpty();
+      cluster.start(Reminder::run, "prepared", "o-1", 30);
+    }
+
+    @RepeatedTest(2)
+    void theFirstParameterIsThatCluster(SimulatedCluster cluster, SimulatedCluster other) {
+      assertThat(cluster.client().stream(RunFilter.ALL)).hasSize(1);
+      assertThat(other.client().stream(RunFilter.ALL)).isEmpty();
+    }
   }
 }
