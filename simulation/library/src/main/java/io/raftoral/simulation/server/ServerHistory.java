@@ -4,6 +4,7 @@ import io.raftoral.server.RaftStateMachine;
 import io.raftoral.simulation.linearizability.LinearizabilityChecker;
 import io.raftoral.simulation.linearizability.Model;
 import io.raftoral.simulation.linearizability.Model.Operation;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -29,7 +30,7 @@ public final class ServerHistory {
    * Commands that were not applied and reads that failed are omitted.
    */
   public List<Operation<ServerStep, byte[]>> operations() {
-    return operations;
+    return operations.stream().filter(each -> !Arrays.equals(each.output(), StateMachineModel.QUERY_FAILED)).toList();
   }
 
   /** Returns a hash of all events in the run. It is equal for equal seeds and steps. */
@@ -40,13 +41,13 @@ public final class ServerHistory {
   /**
    * Checks that the cluster behaved like a single instance of the state machine that is never
    * restored from a snapshot. This finds faulty snapshots, nondeterministic commands and queries
-   * that change the state.
+   * that change the state. A query may throw only if it would throw on that instance too.
    *
    * @throws AssertionError with the operations that no order explains, or if the history is too
    *     complex to decide
    */
   public void assertLinearizable() {
-    assertLinearizable(new StateMachineModel(stateMachines));
+    check(new StateMachineModel(stateMachines), operations);
   }
 
   /**
@@ -54,6 +55,10 @@ public final class ServerHistory {
    * machine's own logic.
    */
   public <S> void assertLinearizable(Model<S, ServerStep, byte[]> model) {
+    check(model, operations());
+  }
+
+  private static <S> void check(Model<S, ServerStep, byte[]> model, List<Operation<ServerStep, byte[]>> operations) {
     LinearizabilityChecker.CheckResult result =
         new LinearizabilityChecker(BUDGET_STEPS).check(model, operations);
     switch (result.verdict()) {

@@ -166,7 +166,10 @@ final class ServerRun {
                     : step.payload());
     var _ =
         result.whenComplete(
-            (value, failure) -> finish(request, value, !(failure instanceof NotAppliedException)));
+            (value, failure) -> {
+ Reason reason = failure instanceof NotAppliedException failed ? failed.reason() : null;
+ finish(request, reason == Reason.QUERY_FAILED ? StateMachineModel.QUERY_FAILED : value, reason == null);
+});
     return result;
   }
 

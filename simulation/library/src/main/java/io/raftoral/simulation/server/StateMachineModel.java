@@ -6,6 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateMachineModel
     implements Model<StateMachineModel.ReplayedState, ServerStep, byte[]> {
+  /** The output of a read whose query threw. The exception's text may differ between instances. */
+  static final byte[] QUERY_FAILED = "<query threw an exception>".getBytes(StandardCharsets.UTF_8);
+
   private final Supplier<? extends RaftStateMachine> stateMachines;
   private final Map<Transition, Outcome> cache = new HashMap<>();
 
@@ -47,7 +51,7 @@ final class StateMachineModel
 
   private record Transition(ReplayedState from, ServerStep step) {}
 
-  /** The result is null if the state machine threw. */
+  /** The result is null if a command threw. */
   private record Outcome(ReplayedState state, byte @Nullable [] result) {}
 
   StateMachineModel(Supplier<? extends RaftStateMachine> stateMachines) {
@@ -81,7 +85,7 @@ final class StateMachineModel
     try {
       result =
           Objects.requireNonNullElse(
-              step.isRead() ? machine.query(step.payload()) : step.applyTo(machine), new byte[0]);
+              step.isRead() ? query(machine, step) : step.applyTo(machine), new byte[0]);
     } catch (RuntimeException impossibleOrder) {
       // The search tries orders that the cluster did not take.
       return new Outcome(from, null);
@@ -91,6 +95,14 @@ final class StateMachineModel
             ? from
             : capture(Stream.concat(from.commands().stream(), Stream.of(step)).toList(), machine),
         result.clone());
+  }
+
+  private static byte[] query(RaftStateMachine machine, ServerStep read) {
+    try {
+      return machine.query(read.payload());
+    } catch (Exception | Error likeTheServer) {
+      return QUERY_FAILED;
+    }
   }
 
   private static ReplayedState capture(List<ServerStep> commands, RaftStateMachine machine) {

@@ -206,4 +206,50 @@ class ServerSimulationProperties {
             };
     ServerSimulation.of(timed).seed(seed).run(steps).assertLinearizable();
   }
+
+  @Example
+  void aQueryThatFailsOnlyAfterARestoreIsDetected() {
+    Supplier<Counters> losingItsIndex =
+        () ->
+            new Counters() {
+              private boolean hasIndex = true;
+
+              @Override
+              public void restore(InputStream in) throws IOException {
+                super.restore(in);
+                hasIndex = false;
+              }
+
+              @Override
+              public byte[] query(byte[] query) {
+                if (query.length == 0 && !hasIndex) {
+                  throw new IllegalStateException("no index");
+                }
+                return super.query(query);
+              }
+            };
+    List<ServerStep> steps = new ArrayList<>(increments(1, "b", 6));
+    steps.add(ServerStep.crash(2, Duration.ofMillis(10)));
+    steps.add(ServerStep.read(1, new byte[0]));
+    assertThatThrownBy(() -> ServerSimulation.of(losingItsIndex).run(steps).assertLinearizable())
+        .hasMessageContainingAll("not linearizable", "query threw");
+  }
+
+  @Property(tries = 10, seed = "1")
+  void aQueryMayRejectAMissingKey(@ForAll("steps") List<ServerStep> steps) {
+    Supplier<Counters> strict =
+        () ->
+            new Counters() {
+              @Override
+              public byte[] query(byte[] query) {
+                assertThat(values).containsKey(new String(query, UTF_8));
+                return super.query(query);
+              }
+            };
+    ServerHistory history = ServerSimulation.of(strict).run(steps);
+    history.assertLinearizable();
+    assertThat(history.operations())
+        .filteredOn(operation -> !operation.pending())
+        .allSatisfy(operation -> assertThat(operation.output()).asString(UTF_8).containsOnlyDigits());
+  }
 }
