@@ -185,8 +185,8 @@ public final class ClusterControl {
   }
 
   /**
-   * Whether every proposal is committed and applied on all reachable nodes, and no thread is
-   * runnable.
+   * Whether every proposal is committed and applied on all reachable nodes, no thread is runnable,
+   * and no election is due.
    */
   public boolean isIdle() {
     int leader = active();
@@ -211,7 +211,25 @@ public final class ClusterControl {
         return false;
       }
     }
-    return true;
+    return reachesQuorum(leader) || !hasQuorum();
+  }
+
+  /** Whether any node could win an election. */
+  public boolean hasQuorum() {
+    for (int node = 1; node <= nodes(); node++) {
+      if (isUp(node) && reachesQuorum(node)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean reachesQuorum(int node) {
+    int reached = 0;
+    for (int peer = 1; peer <= nodes(); peer++) {
+      reached += isUp(peer) && reaches(node, peer) && reaches(peer, node) ? 1 : 0;
+    }
+    return reached > nodes() / 2;
   }
 
   /** How long until the next alarm of any engine, in nanoseconds; negative if none is set. */

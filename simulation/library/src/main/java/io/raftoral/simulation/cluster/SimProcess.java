@@ -8,6 +8,7 @@ import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.disk.SimDisk;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.workflow.EngineMachine;
+import io.raftoral.simulation.workflow.EngineSetup;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
@@ -284,7 +285,13 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   }
 
   private long applyNanos() {
-    boolean stalls = stallChance > 0 && !cluster.healed() && random.chance(stallChance);
+    EngineSetup setup = cluster.engines();
+    boolean stalls =
+        stallChance > 0
+            && !cluster.healed()
+            && setup != null
+            && setup.applyMayStall()
+            && random.chance(stallChance);
     long usualNanos = random.exponential(cluster.knobs().applyMicros() * 1_000.0);
     long extraNanos = node.slowApplyNanos + (stalls ? random.exponential(APPLY_STALL_NANOS) : 0);
     if (extraNanos > 0) {

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 public final class EveryStep<I, O extends @Nullable Object> {
   /** A run that takes no step for this long in Raft time has no timer, and needs a request. */
   private static final Duration STALL_TIME = Duration.ofMinutes(1);
+
+  private static final Duration LEASE_RENEWAL_TIME = Duration.ofMillis(100);
 
   private final VirtualCluster cluster;
   private final WorkflowType<I, O> type;
@@ -220,6 +224,9 @@ public final class EveryStep<I, O extends @Nullable Object> {
    * methods and tasks must also get the {@linkplain #ignoringArgumentsOf same arguments}. This
    * method closes the current cluster, and leaves the last cluster that it creates open.
    *
+   * <p>The fault is also injected while the test's requests wait for an update's result. Such a run
+   * must end with the same status and pass the check, but its result and arguments may differ.
+   *
    * @throws AssertionError if a run ends differently; the message gives the step, what was recorded
    *     there, and the difference
    */
@@ -234,6 +241,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
               + cluster.nodes().size());
     }
     Session first = open(disaster);
+    Set<Integer> updateSteps = new HashSet<>();
+    first.observeUpdates(() -> updateSteps.add(first.steps(first.control().active()).size()));
     finish(first, start(first));
     RunDescription baseline = cluster.describe(id);
     List<Step> steps = first.steps(first.control().active());
@@ -247,25 +256,64 @@ public final class EveryStep<I, O extends @Nullable Object> {
                 + description(steps, step, baseline)
                 + ", "
                 + moment.description();
+        if (updateSteps.contains(step)) {
+          survivesDuringUpdate(step, disaster, moment, when + ", during an update", baseline);
+        }
+        Session session = open(disaster);
         RunDescription run;
         try {
-          run = replay(step, disaster, moment);
+          run = replay(session, step, disaster, moment);
         } catch (AssertionError runFailure) {
           throw failureOf(when, runFailure);
         }
         if (run != null) {
           verify(when, run, baseline);
           String difference =
-              cluster
-                  .session()
-                  .effectArguments()
-                  .differenceFrom(first.effectArguments(), ignoredEffects);
+              session.effectArguments().differenceFrom(first.effectArguments(), ignoredEffects);
           if (difference != null) {
             throw new AssertionError(failure(when, run) + "\n" + difference);
           }
         }
       }
     }
+  }
+
+  /** Injects the fault while an update blocks its sender, where {@link #replay} waits for both. */
+  private void survivesDuringUpdate(
+      int step, Disaster disaster, Moment moment, String when, RunDescription baseline) {
+    Session session = open(disaster);
+    DisasterInjector injector = new DisasterInjector(session);
+    injector.prepare(disaster);
+    session.observeUpdates(
+        () -> {
+          if (isAt(session, step) && session.control().ownerOf(id) != 0) {
+            session.observeUpdates(() -> {});
+            if (moment == Moment.OUTCOME_IS_LOST) {
+              int leader = session.control().active();
+              long applied = session.applied(leader);
+              session.runFor(
+                  DisasterInjector.ISOLATION_TIME, () -> session.applied(leader) > applied);
+            }
+            injector.inject(disaster, moment, id);
+          }
+        });
+    try {
+      LaterRequests.Playback playback =
+          laterRequests.begin(
+              session,
+              sent -> {
+                // Skipped time ends the lease, without which an isolated owner runs no side effect.
+                session.runFor(LEASE_RENEWAL_TIME, () -> false);
+                send(sent);
+              });
+      var _ = start(session);
+      finish(session, playback);
+    } catch (AssertionError | RaftoralException runFailure) {
+      throw failureOf(when, runFailure);
+    }
+    // Released tests have handlers that read the clock, so results and arguments may differ.
+    RunDescription run = cluster.describe(id);
+    verify(when, run, run.summary().status() == baseline.summary().status() ? run : baseline);
   }
 
   private AssertionError failureOf(String when, Throwable cause) {
@@ -299,6 +347,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     // Compact after every entry, so that an offline node needs a snapshot.
     Session session = open(disaster == Disaster.SNAPSHOT_CATCH_UP ? 1 : Session.SNAPSHOT_ENTRIES);
     session.recordEffectArguments();
+    session.keepLeaderUpToDate();
     return session;
   }
 
@@ -309,8 +358,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /** Runs the workflow with a fault at this step. Returns null if the step has no such moment. */
-  private @Nullable RunDescription replay(int step, Disaster disaster, Moment moment) {
-    Session session = open(disaster);
+  private @Nullable RunDescription replay(
+      Session session, int step, Disaster disaster, Moment moment) {
     DisasterInjector injector = new DisasterInjector(session);
     injector.prepare(disaster);
     LaterRequests.Playback playback = start(session);
@@ -365,6 +414,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
   /** Waits until the run has ended on every node. */
   private void finish(Session session, LaterRequests.Playback playback) {
     playback.await(() -> false);
+    session.observeUpdates(() -> {});
     cluster.awaitEnd(id);
     cluster.heal();
     session.awaitExternalCalls();
@@ -449,7 +499,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     /** Stops a follower before the workflow starts, if the fault needs one that lags. */
     void prepare(Disaster disaster) {
       if (disaster == Disaster.SNAPSHOT_CATCH_UP) {
-        offlineFollower = other(session.control().active(), 0);
+        offlineFollower = others(session.control().active()).getFirst();
         session.control().kill(offlineFollower);
         // A new leader applies and compacts its initial entry before the first step. The offline
         // follower then lacks entries that are in no node's log.
@@ -458,12 +508,13 @@ public final class EveryStep<I, O extends @Nullable Object> {
         session.control().restart(leader);
         session.await(
             "a leader without n" + offlineFollower, () -> session.control().active() != 0);
-        // The other follower must compact it too, which a simulated stall can delay.
-        int witness = other(session.control().active(), offlineFollower);
+        // The other followers must compact it too, which a simulated stall can delay.
         long initialEntry = session.applied(session.control().active());
-        session.await(
-            "n" + witness + " to compact its log",
-            () -> session.engine(witness).status().durableIndex() >= initialEntry);
+        for (int witness : others(session.control().active())) {
+          session.await(
+              "n" + witness + " to compact its log",
+              () -> session.engine(witness).status().durableIndex() >= initialEntry);
+        }
       }
     }
 
@@ -505,10 +556,14 @@ public final class EveryStep<I, O extends @Nullable Object> {
      * Forces the offline follower to catch up and lead. Killing the leader stalls the run. The
      * other follower (the witness) becomes the active leader once the returning node has caught up,
      * and is killed immediately. The first leader's log is stale by then, so only the returning
-     * node can win the next election.
+     * node can win the next election. A larger cluster has several witnesses, and its spare nodes
+     * go down and return with the first leader.
      */
     private void catchUp(int leader) {
-      int witness = other(leader, offlineFollower);
+      List<Integer> followers = others(leader);
+      List<Integer> witnesses = new ArrayList<>(followers.subList(0, session.size() / 2));
+      List<Integer> spares = followers.subList(session.size() / 2, followers.size());
+      spares.forEach(session.control()::kill);
       long snapshots = session.snapshotsInstalled();
       session.control().kill(leader);
       session.control().restart(offlineFollower);
@@ -518,16 +573,27 @@ public final class EveryStep<I, O extends @Nullable Object> {
       if (session.snapshotsInstalled() == snapshots) {
         throw new IllegalStateException("n" + offlineFollower + " caught up without a snapshot");
       }
+      spares.forEach(session.control()::restart);
       if (session.control().active() == offlineFollower) {
         // The witness has stalled, and has transferred its leadership to the returning node.
         session.control().restart(leader);
         return;
       }
-      session.control().kill(witness);
+      if (session.size() % 2 == 0) {
+        // The quorum needs one of the witnesses. It may vote, but must not lead.
+        int voter =
+            witnesses.remove(
+                /* index */ witnesses.getFirst() == session.control().active() ? 1 : 0);
+        isolate(voter);
+        session.control().cut(voter, offlineFollower, false);
+        session.control().cut(offlineFollower, voter, false);
+      }
+      witnesses.forEach(session.control()::kill);
       session.control().restart(leader);
       session.await(
           "n" + offlineFollower + " to lead", () -> session.control().active() == offlineFollower);
-      session.control().restart(witness);
+      session.control().restoreLinks();
+      witnesses.forEach(session.control()::restart);
     }
 
     private void isolate(int node) {
@@ -539,13 +605,12 @@ public final class EveryStep<I, O extends @Nullable Object> {
       }
     }
 
-    /** Returns the lowest node number other than the given two. */
-    private int other(int one, int another) {
-      int node = 1;
-      while (node == one || node == another) {
-        node++;
-      }
-      return node;
+    /** Returns the nodes other than the leader and the offline follower. */
+    private List<Integer> others(int leader) {
+      return IntStream.rangeClosed(1, session.size())
+          .filter(node -> node != leader && node != offlineFollower)
+          .boxed()
+          .toList();
     }
   }
 }

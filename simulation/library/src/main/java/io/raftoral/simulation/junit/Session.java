@@ -89,6 +89,9 @@ final class Session {
   /** Longer than it takes to evict a waiting run. */
   private static final long SKIP_PAUSE_NANOS = 25_000_000_000L;
 
+  /** After this long without a quorum, all leases have expired, and no timer can have an effect. */
+  private static final long OUTAGE_BEFORE_SKIP_NANOS = 60_000_000_000L;
+
   /** The time allowed for shadows to catch up, including an election. */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(3);
 
@@ -119,6 +122,9 @@ final class Session {
   private final EffectCrashes effectCrashes = new EffectCrashes();
   private final Callers callers = new Callers();
   private @Nullable EffectArguments effectArguments;
+  private Runnable updateObserver = () -> {};
+  private boolean applyMayStall = true;
+  private long lastQuorumNanos;
 
   private final Setup setup;
   private final UserErrors userErrors;
@@ -299,6 +305,31 @@ final class Session {
     return steps.getOrDefault(node, List.of());
   }
 
+  /** Keeps other owners from taking several steps while the leader, which counts them, stalls. */
+  void keepLeaderUpToDate() {
+    if (setup.everyNode) {
+      applyMayStall = false;
+      awaitCatchUp();
+    }
+  }
+
+  /** Sets an action that runs between events while the test waits for an update's result. */
+  void observeUpdates(Runnable observer) {
+    updateObserver = observer;
+  }
+
+  void awaitUpdate(BooleanSupplier done) {
+    boolean isObserved = !callers.isCalledFromEffect();
+    await(
+        "the client's response",
+        () -> {
+          if (isObserved && !done.getAsBoolean()) {
+            updateObserver.run();
+          }
+          return done.getAsBoolean();
+        });
+  }
+
   void recordEffectArguments() {
     effectArguments = new EffectArguments();
   }
@@ -437,8 +468,10 @@ final class Session {
 
   /** Skips idle time up to {@code untilMs} at most, and runs one event. */
   private void step(long untilMs) {
-    if (control.isIdle()) {
-      long alarm = control.nextAlarmNanos();
+    boolean isOutage =
+        world.nowNanos() - lastQuorumNanos > OUTAGE_BEFORE_SKIP_NANOS && !control.hasQuorum();
+    if (isOutage || control.isIdle()) {
+      long alarm = isOutage ? -1 : control.nextAlarmNanos();
       long maxSkipNanos =
           untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
       long skip = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, maxSkipNanos);
@@ -486,6 +519,9 @@ final class Session {
       }
       throw stopped;
     }
+    if (control.hasQuorum()) {
+      lastQuorumNanos = world.nowNanos();
+    }
     int nodeToKill = effectCrashes.next();
     if (nodeToKill != 0) {
       control.kill(nodeToKill);
@@ -508,22 +544,9 @@ final class Session {
   void end() {
     control.stopTimersAndEffects();
     awaitShadows();
-    for (int node = 1; node <= control.nodes(); node++) {
-      collectDivergences(node);
-    }
+    userErrors.reportDeferredDivergence();
     check();
-  }
-
-  /**
-   * Also collects divergences that did not block a replica, such as different side effect
-   * arguments.
-   */
-  private void collectDivergences(int node) {
-    WorkflowEngine engine = control.engine(node);
-    if (engine != null) {
-      engine.setDivergenceReporter(
-          report -> userErrors.diverged(node, report.workflowId(), report.divergence().problem()));
-    }
+    externalCalls.checkUnreadReplies();
   }
 
   /** Fails on an error in the user's code, or if Raftoral has violated an invariant. */
@@ -641,6 +664,21 @@ final class Session {
     public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
       runtime.connectTo(externalCalls);
       return typesOf(node);
+    }
+
+    @Override
+    public void bound(WorkflowEngine engine) {
+      engine.setDivergenceReporter(
+          report ->
+              userErrors.deferDivergence(
+                  Integer.parseInt(report.divergence().node().substring(1)),
+                  report.workflowId(),
+                  report.divergence().problem()));
+    }
+
+    @Override
+    public boolean applyMayStall() {
+      return applyMayStall;
     }
 
     @Override

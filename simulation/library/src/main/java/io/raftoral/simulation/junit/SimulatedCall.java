@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The service processes the request at the <i>end</i> of the latency, even if the side effect or
  * task that sent it has been cancelled, has timed out or has lost its process by then. A slow
- * charge can therefore take effect after a faster refund. Waiting for a run's result also waits for
- * the requests of interrupted callers, and {@link EveryStep} waits for all requests before its
- * check.
+ * charge can therefore take effect after a faster refund. Waiting for a run's result without a
+ * timeout also waits for the requests of interrupted callers, and {@link EveryStep} waits for all
+ * requests before its check. An {@link AssertionError} that no caller receives fails the test when
+ * the cluster closes.
  *
  * <p>Outside the side effects and tasks of a simulated cluster, for example in a {@link
  * TestEffect}, a call takes no time. Instances are immutable.

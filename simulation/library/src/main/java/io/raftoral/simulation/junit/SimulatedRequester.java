@@ -136,6 +136,8 @@ final class SimulatedRequester implements Requester {
         BooleanSupplier stopCondition = () -> future.isDone() || session.control().active() != node;
         if (wait instanceof Request.AwaitEnd end) {
           session.awaitEnd(end.workflowId(), stopCondition);
+        } else if (wait instanceof Request.AwaitUpdate) {
+          session.awaitUpdate(stopCondition);
         } else {
           session.await("the client's response", stopCondition);
         }

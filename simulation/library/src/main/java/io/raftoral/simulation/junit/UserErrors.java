@@ -44,9 +44,11 @@ final class UserErrors {
   private @Nullable String refusedStep;
 
   /** A replica that has diverged from the journal. */
-  private record DivergedReplica(int node, String workflowId, RunProblem problem) {}
+  private record DivergedReplica(
+      int node, String workflowId, RunProblem problem, boolean deployed) {}
 
   private @Nullable DivergedReplica firstDivergedReplica;
+  private @Nullable DivergedReplica firstDeferredReplica;
   private @Nullable String divergence;
 
   UserErrors(ClusterControl control, List<WorkflowType<?, ?>> types) {
@@ -103,7 +105,7 @@ final class UserErrors {
             // Findings on the line of the divergence come first.
             .sorted(Comparator.comparing(each -> !each.contains(location(problem.line()))))
             .toList();
-    if (deployed && lintFindings.isEmpty()) {
+    if (replica.deployed && lintFindings.isEmpty()) {
       return "workflow "
           + replica.workflowId
           + " was started with different code than is deployed: "
@@ -128,7 +130,20 @@ final class UserErrors {
   /** Records a divergence. Only the first is kept. */
   void diverged(int node, String workflowId, RunProblem problem) {
     if (firstDivergedReplica == null) {
-      firstDivergedReplica = new DivergedReplica(node, workflowId, problem);
+      firstDivergedReplica = new DivergedReplica(node, workflowId, problem, deployed);
+    }
+  }
+
+  /** Records a divergence that need not block its replica, such as other side effect arguments. */
+  void deferDivergence(int node, String workflowId, RunProblem problem) {
+    if (firstDeferredReplica == null) {
+      firstDeferredReplica = new DivergedReplica(node, workflowId, problem, deployed);
+    }
+  }
+
+  void reportDeferredDivergence() {
+    if (firstDivergedReplica == null) {
+      firstDivergedReplica = firstDeferredReplica;
     }
   }
 

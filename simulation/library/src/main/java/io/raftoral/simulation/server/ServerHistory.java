@@ -30,7 +30,9 @@ public final class ServerHistory {
    * Commands that were not applied and reads that failed are omitted.
    */
   public List<Operation<ServerStep, byte[]>> operations() {
-    return operations.stream().filter(each -> !Arrays.equals(each.output(), StateMachineModel.QUERY_FAILED)).toList();
+    return operations.stream()
+        .filter(each -> !Arrays.equals(each.output(), StateMachineModel.QUERY_FAILED))
+        .toList();
   }
 
   /** Returns a hash of all events in the run. It is equal for equal seeds and steps. */
@@ -58,7 +60,8 @@ public final class ServerHistory {
     check(model, operations());
   }
 
-  private static <S> void check(Model<S, ServerStep, byte[]> model, List<Operation<ServerStep, byte[]>> operations) {
+  private static <S> void check(
+      Model<S, ServerStep, byte[]> model, List<Operation<ServerStep, byte[]>> operations) {
     LinearizabilityChecker.CheckResult result =
         new LinearizabilityChecker(BUDGET_STEPS).check(model, operations);
     switch (result.verdict()) {

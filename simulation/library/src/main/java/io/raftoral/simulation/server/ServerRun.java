@@ -167,9 +167,13 @@ final class ServerRun {
     var _ =
         result.whenComplete(
             (value, failure) -> {
- Reason reason = failure instanceof NotAppliedException failed ? failed.reason() : null;
- finish(request, reason == Reason.QUERY_FAILED ? StateMachineModel.QUERY_FAILED : value, reason == null);
-});
+              Reason reason =
+                  failure instanceof NotAppliedException failed ? failed.reason() : null;
+              finish(
+                  request,
+                  reason == Reason.QUERY_FAILED ? StateMachineModel.QUERY_FAILED : value,
+                  reason == null);
+            });
     return result;
   }
 

@@ -53,6 +53,11 @@ public interface EngineSetup {
     return 0;
   }
 
+  /** Whether a node may now stall before it applies committed entries. */
+  default boolean applyMayStall() {
+    return true;
+  }
+
   /** Whether wall clocks may jump while a timer is pending. */
   default boolean clocksAreSet() {
     return true;

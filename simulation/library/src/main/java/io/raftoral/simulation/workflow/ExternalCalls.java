@@ -4,7 +4,10 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EngineThread;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.RunnableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -20,6 +23,7 @@ public final class ExternalCalls {
   private final LongSupplier clockMs;
   private final PriorityQueue<Call> inFlight =
       new PriorityQueue<>(Comparator.comparingLong(Call::dueMs).thenComparingLong(Call::sequence));
+  private final Map<Long, Future<?>> unreadReplies = new LinkedHashMap<>();
   private long sequence;
   private long lastDueMs;
   private long lastInterruptedDueMs;
@@ -37,7 +41,9 @@ public final class ExternalCalls {
       throw new InterruptedException();
     }
     long dueMs = clockMs.getAsLong() + latencyMs;
-    inFlight.add(new Call(dueMs, sequence++, request, runtime.current()));
+    long number = sequence++;
+    inFlight.add(new Call(dueMs, number, request, runtime.current()));
+    unreadReplies.put(number, request);
     lastDueMs = Math.max(lastDueMs, dueMs);
     // Without an event of its own, a short call would last until the next Raft tick.
     world.after(TimeUnit.MILLISECONDS.toNanos(latencyMs), World.NOBODY, EventKind.CLIENT, () -> {});
@@ -46,6 +52,19 @@ public final class ExternalCalls {
       if (Thread.interrupted()) {
         lastInterruptedDueMs = Math.max(lastInterruptedDueMs, dueMs);
         throw new InterruptedException();
+      }
+    }
+    unreadReplies.remove(number);
+  }
+
+  /** Throws a service's failed assertion, if the caller was interrupted or crashed before it. */
+  public void checkUnreadReplies() {
+    for (Future<?> reply : unreadReplies.values()) {
+      if (reply.state() == Future.State.FAILED
+          && reply.exceptionNow() instanceof AssertionError failed) {
+        throw new AssertionError(
+            "a simulated call failed after its caller had stopped waiting: " + failed.getMessage(),
+            failed);
       }
     }
   }

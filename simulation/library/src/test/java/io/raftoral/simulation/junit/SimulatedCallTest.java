@@ -182,4 +182,49 @@ class SimulatedCallTest {
     assertThatThrownBy(() -> SimulatedCall.taking(Duration.ofMillis(-1)))
         .hasMessageContaining("from 0 to 365 days");
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailedAssertionThatNoCallerReceivesFailsTheTest(boolean crashes) {
+    abandonCharge(
+        crashes,
+        () -> {
+          throw new AssertionError("charge after refund");
+        });
+    assertThatThrownBy(cluster::close).hasMessageContaining("charge after refund");
+  }
+
+  @Test
+  void theServiceMayRejectALateRequest() {
+    abandonCharge(
+        false,
+        () -> {
+          throw new IllegalStateException("already refunded");
+        });
+    assertThat(cluster.describe("p").summary().status()).isEqualTo(RunStatus.CANCELLED);
+  }
+
+  private void abandonCharge(boolean crashes, Runnable request) {
+    bank.onCharge = _ -> SimulatedCall.taking(Duration.ofSeconds(2)).run(request);
+    var run = cluster.start(Purchase::run, "p", false);
+    cluster.advance(Duration.ofSeconds(1));
+    if (crashes) {
+      cluster.killLeader();
+    } else {
+      run.cancel("changed my mind");
+    }
+    cluster.advance(Duration.ofSeconds(2));
+  }
+
+  @Test
+  void aResultWithATimeoutReturnsWhenTheRunEnds() {
+    bank.onCharge =
+        key -> SimulatedCall.taking(Duration.ofHours(5)).run(() -> bank.charges.put(key, 1));
+    Instant start = cluster.now();
+    var run = cluster.client().start(Purchase::run, "p", false);
+    assertThatThrownBy(() -> run.result(Duration.ofDays(1)))
+        .hasMessageContaining("TimeoutException");
+    assertThat(cluster.now()).isBefore(start.plusSeconds(60));
+    assertThat(bank.charges).isEmpty();
+  }
 }

@@ -18,6 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Error messages for common mistakes in workflows and their tests. */
 class UserErrorsTest {
@@ -280,5 +282,26 @@ class UserErrorsTest {
           .endsWith(
               "; if it runs forever, end it from the test with cancel or a signal (in everyStepOf, use withRequestsAfter(…))");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void differentEffectArgumentsAreReportedAfterTheirProcessHasEnded(boolean deploys) {
+    VirtualCluster cluster = VirtualCluster.of(3).register(Payout.class).open();
+    cluster.start(Payout::run, "w", "a").result();
+    cluster.advance(Duration.ofSeconds(1));
+    if (deploys) {
+      cluster.deploy(Payout.class);
+    } else {
+      cluster.nodes().forEach(cluster::kill);
+    }
+    assertThatThrownBy(cluster::close).hasMessageStartingWith("workflow w is not deterministic");
+  }
+
+  @Test
+  void aFaultAtEveryStepReportsDifferentEffectArguments() {
+    VirtualCluster cluster = VirtualCluster.of(3).register(Payout.class).open();
+    assertThatThrownBy(() -> cluster.assertSurvivesCrashAtEveryStep(Payout::run, "a"))
+        .hasMessageContaining("argument what of @SideEffect Payout.pay");
   }
 }

@@ -250,6 +250,7 @@ class ServerSimulationProperties {
     history.assertLinearizable();
     assertThat(history.operations())
         .filteredOn(operation -> !operation.pending())
-        .allSatisfy(operation -> assertThat(operation.output()).asString(UTF_8).containsOnlyDigits());
+        .allSatisfy(
+            operation -> assertThat(operation.output()).asString(UTF_8).containsOnlyDigits());
   }
 }

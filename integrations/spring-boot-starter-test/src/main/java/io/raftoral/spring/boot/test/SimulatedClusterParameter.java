@@ -39,7 +39,8 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
       return cluster;
     }
     long ordinal =
-        Arrays.stream(parameter.getDeclaringExecutable().getParameterTypes(), 0, parameter.getIndex())
+        Arrays.stream(
+                parameter.getDeclaringExecutable().getParameterTypes(), 0, parameter.getIndex())
             .filter(SimulatedCluster.class::equals)
             .count();
     SimulatedCluster cluster = store.get(ordinal, SimulatedCluster.class);

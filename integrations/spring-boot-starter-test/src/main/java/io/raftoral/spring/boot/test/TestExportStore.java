@@ -54,7 +54,9 @@ record TestExportStore(Environment environment, List<String> testProfiles, Path 
                         PLACEHOLDER
                             .matcher(each.getValue().toString())
                             .results()
-                            .map(match -> match.group(1)).filter(PROCESS_PROPERTY.asMatchPredicate().negate()).flatMap(this::find)))
+                            .map(match -> match.group(1))
+                            .filter(PROCESS_PROPERTY.asMatchPredicate().negate())
+                            .flatMap(this::find)))
             .toList();
     try {
       for (ConfigurationProperty each : location) {

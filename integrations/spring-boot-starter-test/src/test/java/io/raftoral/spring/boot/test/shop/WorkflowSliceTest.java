@@ -6,15 +6,15 @@ import static org.mockito.BDDMockito.given;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.spring.boot.test.WorkflowTest;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunFilter;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
-import io.raftoral.workflow.RunFilter;
-import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.RepeatedTest;
 
 @TestPropertySource(properties = "raftoral.payload-store.directory=only-in-production")
 @WorkflowTest(resetRuns = true, simulateInterceptors = true)
