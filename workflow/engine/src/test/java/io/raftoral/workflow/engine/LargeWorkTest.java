@@ -9,6 +9,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
@@ -21,6 +22,7 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -365,6 +367,63 @@ class LargeWorkTest {
     assertThat(calls).isEmpty();
     cluster.advance(1_000);
     assertThat(cluster.engine(1).status().openRuns()).isZero();
+  }
+
+  /** The budgets defer the children of no parent, of the lower ones, and of all. */
+  @ParameterizedTest
+  @ValueSource(ints = {1_000, 2, 1})
+  void aCancelledParentCleansUpAfterTheChildThatItAwaits(int runsPerStep) {
+    WorkflowType<String, String> leaf =
+        cleaningUp("leaf", 2, (context, _) -> context.receive("never", String.class));
+    WorkflowType<String, String> middle =
+        cleaningUp(
+            "middle",
+            1,
+            (context, _) -> context.startChild(leaf, context.workflowId() + "-leaf", "").result());
+    WorkflowType<String, String> root =
+        cleaningUp(
+            "root",
+            0,
+            (context, _) -> {
+              for (int i = 1; i < 15; i++) {
+                context.startChild(middle, "m" + i, "");
+              }
+              return context.startChild(middle, "m0", "").result();
+            });
+    TestCluster cluster = withPausedQueue(1, Format.NEWEST, leaf, middle, root);
+    FieldSupport.extraction()
+        .fieldValue("applier.writer.deferred", DeferredWork.class, cluster.engine(1))
+        .setStepBytes((long) runsPerStep * DeferredWork.RUN_BYTES);
+    cluster.submit("root", "w", "\"\"");
+    cluster.advance(100);
+
+    assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", false))).isCompleted();
+    cluster.advance(10_000);
+
+    assertThat(calls).hasSize(31).containsSubsequence("m0", "w");
+    for (int i = 0; i < 15; i++) {
+      assertThat(calls).containsSubsequence("m" + i + "-leaf", "m" + i);
+    }
+    assertThat(cluster.engine(1).status().openRuns()).isZero();
+  }
+
+  private WorkflowType<String, String> cleaningUp(
+      String name, int seconds, WorkflowCode<String, String> code) {
+    return type(
+        name,
+        (context, input) -> {
+          String id = context.workflowId();
+          try {
+            return code.run(context, input);
+          } catch (WorkflowCancelledException cancelled) {
+            context.shielded(
+                () -> {
+                  context.sleep(Duration.ofSeconds(seconds));
+                  context.sideEffect("undo", Boolean.class, _ -> calls.add(id)).call();
+                });
+            throw cancelled;
+          }
+        });
   }
 
   @Test

@@ -141,6 +141,7 @@ final class ChildCascade {
   }
 
   private void defer(ChildVisit visit) {
+    markChildrenCancelled(visit);
     List<ChildVisit> visits = stored(visit.getFamily());
     visits.add(visit);
     store(visit.getFamily(), visits);
@@ -225,15 +226,19 @@ final class ChildCascade {
     if (parentStatus.ended()) {
       close(visit, parentStatus, child);
     } else if (child.info.origin().onParentClose().isCancelledWithParent()) {
-      OpenRun parent = writer.openRun(visit.getSlot(), visit.getParentRun());
-      if (parent != null && parent.asks().childrenCancelledMs() == 0) {
-        if (writer.deferred.isPending()) {
-          // Otherwise this command has cancelled the parent, and so recorded a change.
-          writer.recordChangeAndWake(parent);
-        }
-        parent.asks(parent.asks().withChildrenCancelled(writer.clockMs()));
-      }
+      markChildrenCancelled(visit);
       cancel(child, visit.getCancelReason());
+    }
+  }
+
+  /**
+   * Makes a cancelled parent wait for the cleanup of a child that it awaits. The command that
+   * cancels the parent must do this, because the parent's code reacts before any later step.
+   */
+  private void markChildrenCancelled(ChildVisit visit) {
+    OpenRun parent = writer.openRun(visit.getSlot(), visit.getParentRun());
+    if (parent != null && parent.asks().childrenCancelledMs() == 0) {
+      parent.asks(parent.asks().withChildrenCancelled(writer.clockMs()));
     }
   }
 

@@ -66,8 +66,8 @@ public record RunHead(
    * @param cancelReason the reason for cancellation; null if none was requested
    * @param cancelObserved whether the main branch has observed the cancellation
    * @param timedOut whether the run has passed its deadline and was given extra time to compensate
-   * @param childrenCancelledMs when the cancellation first reached a child, on the group's clock; 0
-   *     if it has not
+   * @param childrenCancelledMs when the cancellation first reached a child or was deferred, on the
+   *     group's clock; 0 if it has not
    * @param cancelledMs when cancellation was first requested; 0 if it was not, or before format 6
    * @param steps the operators' decisions about its failed steps
    */
