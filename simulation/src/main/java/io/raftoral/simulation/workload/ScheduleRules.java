@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.store.DueIndex;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import java.time.Instant;
 import java.util.Collection;
@@ -169,6 +170,8 @@ final class ScheduleRules {
       handled = exists || before.queue() != null;
     } else {
       RunRules.Run other = Objects.requireNonNull(runs.newest(old.lastWorkflowId()));
+      boolean startedEarly =
+          exists && !started && FormatFeature.EXACT_BACKFILLS.isIn(step.meta().format());
       handled =
           switch (before.overlap()) {
             case SKIP -> !started && now.skipped() == old.skipped() + 1;
@@ -179,10 +182,14 @@ final class ScheduleRules {
                         .equals(old.waiting().isEmpty() ? List.of(due.dueMs()) : old.waiting());
             case BUFFER_ALL -> !started && now.waiting().size() == old.waiting().size() + 1;
             case CANCEL_OTHER ->
-                (!other.isOpen()
+                (startedEarly
+                    || !other.isOpen()
                     || other.head.requests().cancelReason() != null
                         && now.waiting().equals(List.of(due.dueMs())));
-            case TERMINATE_OTHER -> !other.isOpen() && (exists || before.queue() != null);
+            case TERMINATE_OTHER ->
+                startedEarly
+                    ? other.isOpen()
+                    : !other.isOpen() && (exists || before.queue() != null);
           };
     }
     rule.require(

@@ -790,6 +790,62 @@ class ScheduleTest {
   }
 
   @Test
+  void aDueTimeWhoseRunStartedEarlyEndsNoRun() {
+    for (OverlapPolicy overlap : OverlapPolicy.values()) {
+      TestCluster cluster = cluster(1);
+      cluster.announceAll();
+      create(cluster, everyMinute(overlap, 90));
+      long dueMs = progress(cluster).nextMs();
+      change(cluster, "s", ChangeSchedule.Kind.BACKFILL, dueMs, dueMs + 1);
+
+      cluster.advance(100_000);
+
+      assertThat(runs(cluster))
+          .as("%s", overlap)
+          .extracting(RunSummary::status)
+          .containsExactly(RunStatus.COMPLETED);
+    }
+  }
+
+  @Test
+  void schedulesOfARemovedTypeDoNotHoldUpTheOthers() {
+    WorkflowType<Integer, Integer> removed =
+        WorkflowType.of("removed", 1, Integer.class, Integer.class, (_, input) -> input);
+    TestCluster cluster = TestCluster.of(1, SLEEPER, removed);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    Schedule kept = everyMinute(OverlapPolicy.ALLOW, 1);
+    for (int i = 0; i < 1_000; i++) {
+      Schedule schedule =
+          new Schedule(
+              "r" + i,
+              "removed",
+              kept.input(),
+              kept.timing(),
+              kept.overlap(),
+              kept.catchUpMs(),
+              Map.of(),
+              0,
+              Schedule.Progress.NONE);
+      var _ =
+          cluster.engine(1).requests().execute(new Request.CreateSchedule(schedule, "create" + i));
+    }
+    create(cluster, kept);
+    cluster.crash(1);
+    cluster.node(1).registered = List.of(SLEEPER);
+    cluster.restart(1);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+
+    cluster.advance(progress(cluster).nextMs() - cluster.runtime.nowMs() + 3_000);
+
+    assertThat(cluster.engine(1).views().schedule("r999")).isNotNull();
+    assertThat(progress(cluster).started()).isEqualTo(1);
+  }
+
+  @Test
   void aBackfillThatBeginsInTheFutureStartsItsRunsEarly() {
     TestCluster cluster = cluster(1);
     create(cluster, everyMinute(OverlapPolicy.ALLOW, 1));

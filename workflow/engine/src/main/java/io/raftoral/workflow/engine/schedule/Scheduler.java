@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.zone.ZoneRules;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,7 +40,7 @@ public final class Scheduler {
   /** The delay before a failed scan, or a proposal that was not applied, is retried. */
   static final long RETRY_MS = 1_000;
 
-  /** The maximum number of schedules examined per scan. */
+  /** The maximum number of schedules examined per scan, besides those that are blocked. */
   static final int MAX_DUE = 1_000;
 
   private static final Logger LOG = QueuedLog.of(Scheduler.class);
@@ -83,6 +84,9 @@ public final class Scheduler {
   private Map<DueIndex.DueSchedule, Long> proposalTimesMs = new HashMap<>();
   private EngineRuntime.@Nullable Cancellable alarm;
   private long checkedTerm = Proposer.PASSIVE;
+
+  /** Due times that could not be proposed. They stay first in the index, ahead of all others. */
+  private final Set<DueIndex.DueSchedule> blocked = new HashSet<>();
 
   /**
    * Creates a scheduler that stays idle until this node is the active leader.
@@ -219,7 +223,7 @@ public final class Scheduler {
     applyZoneRules(term, nowMs);
     long rescanDelayMs = NO_RESCAN;
     Map<DueIndex.DueSchedule, Long> pendingProposals = new HashMap<>();
-    for (DueIndex.DueSchedule due : reader.dueIndex().nextSchedules(MAX_DUE)) {
+    for (DueIndex.DueSchedule due : reader.dueIndex().nextSchedules(MAX_DUE + blocked.size())) {
       if (due.dueMs() > nowMs) {
         long untilDueMs = Math.min(runtime.longestWaitMs(), due.dueMs() - nowMs);
         rescanDelayMs =
@@ -236,6 +240,7 @@ public final class Scheduler {
       }
     }
     proposalTimesMs = pendingProposals;
+    blocked.retainAll(pendingProposals.keySet());
     scheduleRescan(term, rescanDelayMs);
   }
 
@@ -350,6 +355,7 @@ public final class Scheduler {
     int version = capabilities.scheduleVersion(schedule);
     if (version == ClusterCapabilities.NONE
         || EditionRollout.isPending(capabilities, schedule.type(), version)) {
+      blocked.add(due);
       if (logFailure) {
         int awaitedVersion = schedule.progress().version();
         List<String> membersWithoutType =
@@ -367,6 +373,7 @@ public final class Scheduler {
     try {
       proposer.propose(dueCommand(schedule, nowMs, version));
     } catch (RuntimeException unusable) {
+      blocked.add(due);
       if (logFailure) {
         LOG.warn(
             "schedule {} is blocked: this node cannot compute its next due time",

@@ -301,9 +301,12 @@ final class ScheduleState {
 
   /** Whether a due time is buffered or has a run. */
   private boolean isHandled(Schedule schedule, long timeMs) {
-    return schedule.progress().waiting().contains(timeMs)
-        || writer.info(RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(timeMs)))
-            != null;
+    return schedule.progress().waiting().contains(timeMs) || hasRun(schedule, timeMs);
+  }
+
+  private boolean hasRun(Schedule schedule, long timeMs) {
+    return writer.info(RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(timeMs)))
+        != null;
   }
 
   /**
@@ -375,6 +378,15 @@ final class ScheduleState {
     Schedule.Progress progress = schedule.progress();
     if (running == null && progress.waiting().isEmpty()) {
       return startRun(schedule, atMs);
+    }
+    boolean endsOther =
+        schedule.overlap() == OverlapPolicy.CANCEL_OTHER
+            || schedule.overlap() == OverlapPolicy.TERMINATE_OTHER;
+    if (endsOther
+        && FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format())
+        && hasRun(schedule, atMs)) {
+      // A backfill has started this time's run early, so nothing would replace the open run.
+      return schedule;
     }
     return switch (schedule.overlap()) {
       case SKIP -> schedule.with(progress.skipped(1));
