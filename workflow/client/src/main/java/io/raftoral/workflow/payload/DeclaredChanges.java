@@ -38,7 +38,7 @@ final class DeclaredChanges {
   private DeclaredChanges() {}
 
   /** Whether a default value, a format or a normalizing getter explains why a field differs. */
-  static boolean explain(AnnotatedField field, Object value, Object copy) {
+  static boolean explain(AnnotatedField field, Object value, Object copy, boolean isEighth) {
     BeanPropertyDefinition property = propertyOf(field, copy);
     if (property == null) {
       return false;
@@ -54,8 +54,8 @@ final class DeclaredChanges {
       return true;
     }
     // What was written must survive, or the value would change further with each round trip.
-    Object json = jsonOf(property, value);
-    if (!Objects.equals(json, jsonOf(property, copy))) {
+    Object json = jsonOf(property, value, isEighth);
+    if (!Objects.equals(json, jsonOf(property, copy, isEighth))) {
       return false;
     }
     AnnotatedMember accessor = property.getAccessor();
@@ -72,8 +72,9 @@ final class DeclaredChanges {
             && otherReaders(field, accessor.getName()).isEmpty();
   }
 
-  private static @Nullable Object jsonOf(BeanPropertyDefinition property, Object bean) {
-    Object json = JsonTrees.parse(Payloads.bytes(Mappers.text(bean)));
+  private static @Nullable Object jsonOf(
+      BeanPropertyDefinition property, Object bean, boolean isEighth) {
+    Object json = JsonTrees.parse(Payloads.bytes(Mappers.text(bean, isEighth)));
     return json instanceof Map<?, ?> properties ? properties.get(property.getName()) : json;
   }
 

@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.BiFunction;
@@ -40,6 +41,9 @@ final class Elements extends ValueSerializerModifier {
    * ordered.
    */
   static final Object STABLE = "raftoral.stable";
+
+  /** The attribute that tells whether a writer is for format 8 or later. */
+  static final Object EIGHTH = "raftoral.eighth";
 
   /** Whether to use the encoding of release 0.1.0. */
   private final boolean legacyFormat;
@@ -160,19 +164,29 @@ final class Elements extends ValueSerializerModifier {
   private Collection<?> ordered(Collection<?> elements, SerializationContext context) {
     List<@Nullable Object> sorted = new ArrayList<>(elements);
     Object sample = sorted.getFirst();
+    boolean isEighth = context.getAttribute(EIGHTH) instanceof Boolean isSet && isSet;
+    Comparator<@Nullable Object> byJson =
+        Comparator.comparing(each -> each == null ? "" : Mappers.text(each, isEighth));
     if (sample == null || sample instanceof Comparable) {
       try {
-        sorted.sort(
+        var natural =
             (Comparator<@Nullable Object>)
-                (Comparator<?>) Comparator.nullsLast(Comparator.naturalOrder()));
+                (Comparator<?>) Comparator.nullsLast(Comparator.naturalOrder());
+        // Elements that compare as equal would otherwise keep their hash order.
+        sorted.sort(
+            isEighth && !(elements instanceof SequencedSet)
+                ? natural.thenComparing(byJson)
+                : natural);
         return sorted;
-      } catch (ClassCastException incomparable) {
-        // Ordered below.
+      } catch (RuntimeException incomparable) {
+        if (!isEighth && !(incomparable instanceof ClassCastException)) {
+          throw incomparable;
+        }
       }
     }
     if (!legacyFormat) {
       sorted = new ArrayList<>(elements);
-      sorted.sort(Comparator.comparing(each -> each == null ? "" : Mappers.text(each)));
+      sorted.sort(byJson);
       return sorted;
     }
     if (context.getAttribute(STABLE) != null) {

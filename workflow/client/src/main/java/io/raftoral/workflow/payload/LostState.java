@@ -67,6 +67,8 @@ final class LostState {
   private static final Set<Class<?>> ORDERED =
       Set.of(LinkedHashSet.class, LinkedHashMap.class, SequencedSet.class, SequencedMap.class);
 
+  private static final Set<Class<?>> ORDERED_SETS = Set.of(LinkedHashSet.class, SequencedSet.class);
+
   /** The declared types other than {@code Object} whose class is guessed from the JSON. */
   private static final Set<Class<?>> GENERAL = Set.of(Number.class, Serializable.class);
 
@@ -329,7 +331,8 @@ final class LostState {
         return compareObjects(value, copy, problem);
       }
       if ((value instanceof SequencedSet || value instanceof SequencedMap)
-          && mentions(declared, ORDERED)
+          && mentions(
+              declared, payloads.isEighth() && value instanceof Set ? ORDERED_SETS : ORDERED)
           && !keys(value).equals(keys(copy))) {
         return problem
             .get()
@@ -377,7 +380,7 @@ final class LostState {
   }
 
   /** Lists elements, or keys and values, in an order that is the same for a value and its copy. */
-  private static List<?> ordered(Object original, Object container, Collection<?> elements) {
+  private List<?> ordered(Object original, Object container, Collection<?> elements) {
     if (container instanceof Map<?, ?> map) {
       return map.entrySet().stream()
           .map(
@@ -391,7 +394,9 @@ final class LostState {
     }
     return original instanceof Set
         ? elements.stream()
-            .map(element -> Map.entry(text(element), Optional.ofNullable(element)))
+            .map(
+                element ->
+                    Map.entry(text(element, payloads.isEighth()), Optional.ofNullable(element)))
             .sorted(Map.Entry.comparingByKey())
             .map(Map.Entry::getValue)
             .toList()
@@ -500,7 +505,7 @@ final class LostState {
         boolean isOwnChange = found.equals(name + CHANGED) || field.getValue(value) instanceof Date;
         if (isOwnChange
             && !payloads.hasFirstChecks()
-            && DeclaredChanges.explain(field, value, copy)) {
+            && DeclaredChanges.explain(field, value, copy, payloads.isEighth())) {
           continue;
         }
         if (found.equals(name + CHANGED)
@@ -538,12 +543,16 @@ final class LostState {
   }
 
   private static String text(@Nullable Object value) {
+    return text(value, false);
+  }
+
+  private static String text(@Nullable Object value, boolean isEighth) {
     if (value instanceof Iterator || value instanceof AutoCloseable) {
       // Jackson would consume an iterator or stream, and call the getters of a connection.
       return "";
     }
     try {
-      return value instanceof BitSet ? value.toString() : Mappers.text(value);
+      return value instanceof BitSet ? value.toString() : Mappers.text(value, isEighth);
     } catch (JacksonException notData) {
       // A lock or logger has no value to lose.
       return "";

@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -50,12 +51,16 @@ final class Mappers {
   static final JsonMapper SEVENTH =
       lossless(new ImpliedAnnotations(false, false), ExceptionValues.module(false));
 
-  /** From format 8 on, no integer is truncated, and more exceptions can be stored. */
+  /**
+   * From format 8 on, no integer is truncated, sets have one order, and more exceptions can be
+   * stored.
+   */
   static final JsonMapper EIGHTH =
       lossless(
           new ImpliedAnnotations(false, false),
           ExceptionValues.module(true),
-          ExactIntegers.module());
+          ExactIntegers.module(),
+          HashOrder.module());
 
   /** For clients, whose values any release may read. */
   static final JsonMapper REQUESTS =
@@ -67,6 +72,9 @@ final class Mappers {
   /** For the signals that runs before format 8 send. */
   static final JsonMapper SEVENTH_REQUESTS =
       lossless(new ImpliedAnnotations(false, true), ExceptionValues.module(false));
+
+  private static final Pattern STACK_TRACE =
+      Pattern.compile("\"stackTrace\":\\[(\\{\"className\":[^]]*)?]");
 
   private Mappers() {}
 
@@ -154,6 +162,17 @@ final class Mappers {
   /** Returns the JSON of a value, for comparing or sorting it. */
   static String text(@Nullable Object element) {
     return PRESENT.writeValueAsString(element);
+  }
+
+  /** From format 8 on, the value may hold exceptions, whose line numbers differ between builds. */
+  static String text(@Nullable Object element, boolean isEighth) {
+    if (!isEighth) {
+      return text(element);
+    }
+    String json = EIGHTH.writer().withAttribute(Elements.EIGHTH, true).writeValueAsString(element);
+    return json.contains(ExceptionValues.CLASS)
+        ? STACK_TRACE.matcher(json).replaceAll("\"stackTrace\":[]")
+        : json;
   }
 
   /** Writes a path unchanged. Jackson would resolve it against this node's working directory. */

@@ -126,7 +126,11 @@ public final class Payloads {
             ? new Payloads(mapper, OnLoss.REJECT, isTrusted, hasFirstChecks)
             : this;
     this.mapper = mapper;
-    writer = mapper.writer().withAttribute(ExceptionValues.REQUEST, !isTrusted && isForRequests());
+    writer =
+        mapper
+            .writer()
+            .withAttribute(ExceptionValues.REQUEST, !isTrusted && isForRequests())
+            .withAttribute(Elements.EIGHTH, isEighth());
     stableWriter =
         writer
             .with(SerializationFeature.FAIL_ON_ORDER_MAP_BY_INCOMPARABLE_KEY)
@@ -214,7 +218,7 @@ public final class Payloads {
     return mapper.equals(Mappers.REQUESTS) || mapper.equals(Mappers.SEVENTH_REQUESTS);
   }
 
-  private boolean isEighth() {
+  boolean isEighth() {
     return mapper.equals(Mappers.EIGHTH) || mapper.equals(Mappers.REQUESTS);
   }
 
@@ -632,7 +636,7 @@ public final class Payloads {
                         field ->
                             field.getName().equals(name)
                                 && field.getAnnotated().trySetAccessible()
-                                && DeclaredChanges.explain(field, sample, copy)));
+                                && DeclaredChanges.explain(field, sample, copy, isEighth())));
       }
       return !lost.isEmpty()
           ? "JSON serialization loses "

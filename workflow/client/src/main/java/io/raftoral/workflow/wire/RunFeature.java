@@ -168,8 +168,8 @@ public enum RunFeature {
   BULK_CHECKPOINTS(Format.SEVENTH, Scope.JOURNAL),
 
   /**
-   * No fraction is truncated to an integer, and values may hold exceptions that cannot be fully
-   * rebuilt.
+   * No fraction is truncated to an integer, sets have the same order on every replica, and values
+   * may hold exceptions that cannot be fully rebuilt.
    */
   EIGHTH_CODEC(Format.EIGHTH, Scope.JOURNAL),
 
