@@ -79,6 +79,12 @@ public final class CodeAnalysis {
     assignedByCallbacks = trace.fieldsAssignedByCallbacks();
     unrecorded.addAll(assignedByCallbacks);
     for (StateEvent event : trace.events) {
+      // Stored elements are loaded only into the collections that the constructor creates.
+      if (event.target().storage() == Storage.COLLECTION
+          && event.kind() == StateEvent.Kind.ASSIGN
+          && event.context().isWorkflowCode()) {
+        unrecorded.add(event.target());
+      }
       // Not every mutation can be seen, so any use of a mutable object in a plain field counts.
       if (event.target().storage() == Storage.PLAIN_FIELD
           && event.context().isWorkflowCode()

@@ -280,6 +280,22 @@ class WovenMembersTest {
     }
   }
 
+  @DistributedWorkflow(edition = 2)
+  static class ReplacedList {
+    private ReplicatedList<String> items = new ReplicatedList<>("first");
+
+    public void run() {
+      items = new ReplicatedList<>("second");
+      items.addAll(List.of("a", "b"));
+      Workflow.receive("go", String.class);
+    }
+
+    @Query
+    int status() {
+      return items.size();
+    }
+  }
+
   static final class AuditLogger {
     final List<String> lines = new ArrayList<>();
   }
@@ -300,7 +316,13 @@ class WovenMembersTest {
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {TimeInConstructor.class, ListInConstructor.class, Audited.class})
+  @ValueSource(
+      classes = {
+        TimeInConstructor.class,
+        ListInConstructor.class,
+        ReplacedList.class,
+        Audited.class
+      })
   void aQuerySeesTheStateOfTheRun(Class<?> workflow) {
     assertThat(status(start(workflow, "null"))).isEqualTo("2");
   }
