@@ -22,6 +22,9 @@ final class Advice {
   /** Marks code that uses an original class instead of its woven copy. Never an error. */
   static final String IN_ORIGINAL = ", in code that is not woven,";
 
+  /** Marks a call that build-time weaving has missed. Never an error. */
+  static final String MISSED_BY_BUILD = ", which the build missed" + IN_ORIGINAL;
+
   /** Marks a call through a type that lacks the annotation of its subtype or supertype. */
   static final String NOT_ON_DECLARED_TYPE = ", whose annotation is not on the declared type,";
 
@@ -46,6 +49,10 @@ final class Advice {
 
   private static final List<SpecificFix> FIXES =
       List.of(
+          fix(
+              Rule.IO,
+              ".*" + MISSED_BY_BUILD,
+              "rebuild, and run WeaveMain with the full class path on the modules of both the caller and the side effect; that adds a step, so deploy it as a new version if runs are open"),
           fix(
               Rule.IO,
               ".*" + IN_ORIGINAL,

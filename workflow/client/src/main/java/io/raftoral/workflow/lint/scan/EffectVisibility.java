@@ -13,6 +13,7 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.InvokeDynamicEntry;
 import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,7 @@ final class EffectVisibility {
   private final ClassIndex index;
   private final String workflow;
   private final boolean weavesCalls;
+  private final boolean isWovenByBuild;
   private @Nullable Set<String> wovenClasses;
 
   private @Nullable Map<String, AssignedField> assignedFields;
@@ -57,6 +60,7 @@ final class EffectVisibility {
     this.workflow = workflow;
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
     weavesCalls = model != null && ShapeReader.declaredEdition(model) == 2;
+    isWovenByBuild = model != null && WeavingGroup.isWoven(model);
   }
 
   /** Whether woven code may call the side effects of any class, as in edition 2. */
@@ -83,12 +87,18 @@ final class EffectVisibility {
       boolean isBody =
           element instanceof InvokeDynamicInstruction reference
               && reference.typeSymbol().returnType().displayName().equals("EffectBody");
-      if (call == null || callee == null || isBody || isWoven(callee)) {
+      if (call == null || callee == null || isBody) {
         continue;
       }
       String what =
           "@SideEffect "
               + SourceNames.call(call.owner().asInternalName(), call.name().stringValue());
+      if (visit.scan().isEffect(callee) && isMissedByBuild(visit.in(), callee)) {
+        visit.report(Rule.IO, what + Advice.MISSED_BY_BUILD, line, true);
+      }
+      if (isWoven(callee)) {
+        continue;
+      }
       if (!visit.scan().isEffect(callee)) {
         if (!isRewritten(visit.in()) && !isRewritten(callee) && suppliesDefaultsToEffect(callee)) {
           visit.report(Rule.IO, what.replace("$default", "") + Advice.UNWOVEN_CALLER, line, true);
@@ -101,6 +111,23 @@ final class EffectVisibility {
         visit.report(Rule.IO, what + Advice.UNWOVEN_CALLER, line, true);
       }
     }
+  }
+
+  /**
+   * Whether the build has woven the workflow class, but neither a side effect nor its call.
+   * Registration then weaves nothing, not even a superclass from another module.
+   */
+  private boolean isMissedByBuild(Declared caller, Declared effect) {
+    return isWovenByBuild
+        && !(WeavingGroup.isWoven(effect.owner()) && effect.method().code().isPresent())
+        && !suppliesDefaultsToEffect(caller)
+        && StreamSupport.stream(caller.owner().constantPool().spliterator(), false)
+            .noneMatch(
+                each ->
+                    each instanceof InvokeDynamicEntry site
+                        && site.name().equalsString(effect.method().methodName().stringValue())
+                        && site.asSymbol().bootstrapMethod() instanceof DirectMethodHandleDesc link
+                        && link.methodName().equals("service"));
   }
 
   /** Whether registration makes a woven copy of a method's class. */

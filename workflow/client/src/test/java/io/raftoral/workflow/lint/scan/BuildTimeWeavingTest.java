@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.annotated.Registration;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.scan.Programs.Program;
 import io.raftoral.workflow.weave.Twin;
@@ -20,11 +22,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests {@link WeaveMain}, which rewrites (weaves) workflow classes at build time, so that
@@ -83,6 +89,48 @@ class BuildTimeWeavingTest {
       assertThat(analysis.queryNeedsReplay("count")).isTrue();
       assertThat(analysis.queryNeedsReplay("n")).isFalse();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Base, pay", "Mailing, mail", "Stock, reserve", "Unused, ''"})
+  void callsThatTheBuildDidNotWeaveAreReported(String inAnotherModule, String unrecorded)
+      throws Exception {
+    String body =
+        """
+        interface Bank { @SideEffect void pay(); }
+        interface Stock { @SideEffect void reserve(); }
+        interface Mailing { @SideEffect default void mail() {} }
+        interface Unused {}
+        static class Base { Bank bank; void charge() { bank.pay(); } }
+        @DistributedWorkflow(edition = 2) static class Sale extends Base implements Mailing {
+          Stock stock;
+          @SideEffect void own() { stock.reserve(); }
+          public void run() {
+            own(); charge(); mail(); stock.reserve(); List.of(bank).forEach(Bank::pay);
+          }
+        }
+        """;
+    Programs.assertCompiles(
+        Programs.compile(
+            directory, List.of(new Program("Shop", "", body, 2)), List.of("-proc:none")));
+    Path file = directory.resolve("Shop$" + inAnotherModule + ".class");
+    Path hidden = Files.move(file, directory.resolve("hidden"));
+    WeaveMain.weave(directory);
+    Files.move(hidden, file);
+
+    var classes = ClassSource.of(directory);
+    var index = new ClassIndex(classes.or(ClassSource.of(getClass().getClassLoader())));
+    Scan.Result result =
+        Scan.of(
+            index,
+            Objects.requireNonNull(index.find("Shop$Sale")),
+            each -> classes.bytes(each) != null,
+            KnownCalls.SHIPPED);
+
+    assertThat(result.findings()).isEmpty();
+    assertThat(result.notes().stream().map(Finding::member).collect(Collectors.joining()))
+        .isEqualTo(unrecorded);
+    assertThat(result.notes()).allMatch(each -> each.message().contains("WeaveMain"));
   }
 
   @Test
