@@ -8,6 +8,7 @@ import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LaterSignals;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RefusedException.Code;
@@ -275,6 +276,33 @@ class CompletionTest {
 
     assertThatThrownBy(run::result)
         .hasMessageContaining("completion scan received an unreadable response");
+  }
+
+  @Test
+  void anEncryptedUnreadableResponseThrowsTheSameMessageDuringReplay() {
+    WorkflowCode<Integer, String> code =
+        (context, _) -> {
+          var status = context.replicated("status", String.class, "");
+          Completion<Report> scan = submit(context, "a");
+          var _ = context.completion("scan", String.class);
+          context.sleep(Duration.ofMinutes(10));
+          try {
+            return scan.await().toString();
+          } catch (PayloadException unreadable) {
+            status.set(String.valueOf(unreadable.getMessage()));
+            context.sleep(HOUR);
+            return status.get();
+          }
+        };
+    var type = WorkflowType.of("scan", 1, Integer.class, String.class, code).withEdition(2);
+    ValueCodec codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+    cluster = SimulatedCluster.of(3).register(type).valueCodec(codec).build().open();
+    SimulatedRun<String> run = cluster.start(type, "w", 0);
+    cluster.advance(Duration.ofMinutes(5));
+
+    cluster.client().completeJson(token("a"), "[1]");
+
+    assertThat(run.result()).contains("unreadable response", "cannot be read from its JSON");
   }
 
   @Test

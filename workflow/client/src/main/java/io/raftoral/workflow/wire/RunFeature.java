@@ -192,6 +192,9 @@ public enum RunFeature {
 
   /** The arguments of continue-as-new are matched to the parameters of the entry method. */
   MATCHED_CONTINUE_ARGUMENTS(Format.EIGHTH, Scope.JOURNAL),
+
+  /** Replay decrypts the reason why a completion's response was unreadable. */
+  DECRYPTED_COMPLETION_ERRORS(Format.EIGHTH, Scope.JOURNAL),
   ;
 
   /** Which runs have a feature. */

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.CompletionResponse;
 import io.raftoral.workflow.wire.CompletionToken;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.Optional;
@@ -88,8 +89,19 @@ final class SignalCompletion<T> implements Completion<T> {
   private T read(Outcome.Received received) {
     String what = "completion " + token.name();
     if (!received.decodeError().isEmpty()) {
-      throw new PayloadException(
-          what + " received an unreadable response: " + received.decodeError());
+      String reason =
+          context.has(RunFeature.DECRYPTED_COMPLETION_ERRORS)
+              ? context
+                  .branch()
+                  .withCodec(
+                      () ->
+                          context
+                              .services()
+                              .config()
+                              .envelopes()
+                              .open(what, received.decodeError()))
+              : received.decodeError();
+      throw new PayloadException(what + " received an unreadable response: " + reason);
     }
     if (context.signals().deliver(received.entry(), responseType)
         instanceof CompletionResponse<?> response) {
