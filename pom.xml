@@ -162,7 +162,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- For .ci/run, after -Dquick: the tests that it does not exclude, and the tutorial. .ci/lint runs the
+    <!-- For .ci/run, after -Dquick: the tests without a tag, and the tutorial. .ci/lint runs the
          linter, and `.ci/nightly all` the remaining tests. -->
     <profile>
       <id>ci</id>
@@ -170,6 +170,7 @@
         <compiler.checks>-XDchecks=none</compiler.checks>
         <invoker.skip>false</invoker.skip>
         <invoker.test>tutorial</invoker.test>
+        <excludedGroups>quick,long</excludedGroups>
       </properties>
       <build>
         <pluginManagement>
@@ -185,27 +186,23 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- ./mvnw verify -Dquick: without the linter, which takes three quarters of the compiler's time, and with only .ci/quick-tests. -->
+    <!-- ./mvnw verify -Dquick: without the linter, which takes three quarters of the compiler's time, and with only the tests tagged "quick". -->
     <profile>
       <id>quick</id>
       <activation><property><name>quick</name></property></activation>
       <properties>
         <compiler.checks>-XDchecks=none</compiler.checks>
+        <groups>quick</groups>
       </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-surefire-plugin</artifactId>
-              <configuration>
-                <includes combine.self="override"/>
-                <includesFile>${maven.multiModuleProjectDirectory}/.ci/quick-tests</includesFile>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
+    </profile>
+    <!-- A test that -Dtest names runs whatever its tags are. -->
+    <profile>
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <groups/>
+        <excludedGroups/>
+      </properties>
     </profile>
     <profile>
       <!-- ./mvnw -N spotless:apply formats new and changed files. The formatter parses with the JDK that runs Maven. -->

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -69,6 +70,7 @@ class DataCompatibilityTest {
 
   @ParameterizedTest
   @MethodSource("releases")
+  @Tag("long")
   void anOldBackupIsHeldAndThenFinishesWithTheSameResults(Release release) throws IOException {
     Path directory = prepareDataDirectory(release);
     try (FixtureProgram program = new FixtureProgram(release)) {

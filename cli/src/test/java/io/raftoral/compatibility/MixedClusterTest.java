@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class MixedClusterTest {
    */
   @ParameterizedTest
   @MethodSource("releases")
+  @Tag("long")
   void nodesAreUpgradedOneByOneWithOpenRunsAndUnderLoad(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory);
@@ -215,6 +217,7 @@ class MixedClusterTest {
 
   @ParameterizedTest
   @MethodSource("releases")
+  @Tag("long")
   void oldAndNewNodesReadEachOthersSnapshots(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
@@ -235,6 +238,7 @@ class MixedClusterTest {
 
   @ParameterizedTest
   @MethodSource("releasesThatSupportRejoining")
+  @Tag("long")
   void aNodeThatLostItsDataRejoinsUnderALeaderOfTheOldRelease(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
@@ -262,6 +266,7 @@ class MixedClusterTest {
    */
   @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("firstRelease")
+  @Tag("long")
   void aNodeThatLostItsDataMustWaitUnderALeaderOfTheFirstRelease(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {

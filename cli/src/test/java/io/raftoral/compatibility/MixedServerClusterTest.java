@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -93,6 +94,7 @@ class MixedServerClusterTest {
   }
 
   @Test
+  @Tag("long")
   void oldRulesApplyUntilTheLastMemberIsUpgraded() throws IOException {
     ChildProcess old = startOld("n1", "n1");
     RaftServer n2 = start(builder("n2", "n2"));
@@ -123,6 +125,7 @@ class MixedServerClusterTest {
   }
 
   @Test
+  @Tag("long")
   void releasesExchangeSnapshotsAndAServerCanBeRolledBack() throws IOException {
     ChildProcess old = startOld("n1", "n1");
     RaftServer n2 = start(builder("n2", "n2"));
@@ -167,6 +170,7 @@ class MixedServerClusterTest {
   }
 
   @Test
+  @Tag("long")
   void oldMemberPreventsNameReuseAndKeepsARemovedServerFromBootstrapping() throws IOException {
     startOld("n1", "n1");
     RaftServer n2 = start(builder("n2", "n2"));
@@ -194,6 +198,7 @@ class MixedServerClusterTest {
   }
 
   @Test
+  @Tag("long")
   void clientSessionsWaitForTheLastServerOfFormat2() throws IOException {
     ChildProcess old = startOld("0.5.0", "n1", "n1");
     RaftServer n2 = start(builder("n2", "n2").acceptClients());

@@ -18,9 +18,11 @@ import io.raftoral.proto.v1.TimeoutNow;
 import io.raftoral.raft.message.Message;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the decoder rejects invalid input and accepts messages of other versions. */
+@Tag("quick")
 class RaftCodecTest {
 
   private static RaftMessage.Builder message() {

@@ -13,6 +13,7 @@ import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.proto.v1.WorkflowProto;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks the naming rules of <a href="https://buf.build/docs/lint/rules">buf lint</a>, except for
  * enum zero values, which can have a meaning in stored data.
  */
+@Tag("quick")
 class SchemaStyleTest {
   static Stream<FileDescriptor> files() {
     return Stream.of(

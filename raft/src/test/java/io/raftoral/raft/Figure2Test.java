@@ -10,11 +10,13 @@ import io.raftoral.raft.message.Message;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests each rule in figure 2 of the Raft paper by passing messages to a single node. */
+@Tag("quick")
 class Figure2Test {
 
   /** Node 1 of three, whose log holds entries of these terms. */

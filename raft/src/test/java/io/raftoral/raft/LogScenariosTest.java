@@ -14,12 +14,14 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Regression tests for bugs that real Raft implementations had with log, snapshots, storage and
  * reads. Each test name contains the bug's number in {@code raft/scenarios.md}.
  */
+@Tag("quick")
 class LogScenariosTest {
   private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
 

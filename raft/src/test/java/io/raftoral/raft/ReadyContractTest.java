@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * is handed out twice, and size limits are respected. Scenario numbers refer to {@code
  * raft/scenarios.md}.
  */
+@Tag("quick")
 class ReadyContractTest {
 
   private static RaftConfig config(long id) {

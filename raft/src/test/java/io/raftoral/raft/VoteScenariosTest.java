@@ -7,12 +7,14 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.Message;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Regression tests for bugs that real Raft implementations had with votes and elections. Each test
  * name contains the bug's number in {@code raft/scenarios.md}.
  */
+@Tag("quick")
 class VoteScenariosTest {
   private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
 

@@ -18,11 +18,13 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests which handshakes are accepted, and the reasons given for rejections. */
 @ExtendWith(LeakWatch.class)
+@Tag("quick")
 class HandshakeTest {
   private TestNode node = new TestNode(TestNode.config(1));
 

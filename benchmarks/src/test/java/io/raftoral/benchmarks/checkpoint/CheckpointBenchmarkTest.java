@@ -8,6 +8,7 @@ import java.util.Collection;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.openjdk.jmh.results.RunResult;
@@ -20,6 +21,7 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Checks that the JMH benchmarks produce results, without asserting their speed. */
 @NullMarked
+@Tag("quick")
 class CheckpointBenchmarkTest {
   private static final String DIRECTORY_PROPERTY = "raftoral.bench.dir";
 

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -24,6 +25,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Runs the benchmarks briefly, and checks that they report results and delete their data. */
 @NullMarked
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class BenchCommandTest {
   @TempDir private Path temporary;
 

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import tools.jackson.databind.JsonNode;
 @Timeout(600)
 @Order(2)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class KillTest {
   // Each step records four checkpoints, and describe shows only the latest 200.
   private static final int STEPS = 45;

@@ -9,11 +9,13 @@ import java.io.StringWriter;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs a short {@link Sale} chaos test end to end. Use {@code ./raftoral sale} for longer ones. */
 @Order(3)
+@Tag("long")
 class SaleCommandTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();

@@ -9,6 +9,7 @@ import java.io.StringWriter;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
  * Runs a short {@link Storm} chaos test end to end. Use {@code ./raftoral storm} for longer ones.
  */
 @Order(3)
+@Tag("long")
 class StormCommandTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();

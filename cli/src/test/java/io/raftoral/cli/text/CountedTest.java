@@ -2,8 +2,10 @@ package io.raftoral.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("quick")
 class CountedTest {
   @Test
   void onlyACountOfOneIsSingular() {

@@ -7,8 +7,10 @@ import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable.Fit;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("quick")
 class ScreenTableTest {
   private final ScreenTable table =
       new ScreenTable(

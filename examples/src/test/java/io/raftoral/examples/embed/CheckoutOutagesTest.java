@@ -12,6 +12,7 @@ import io.raftoral.workflow.StartOptions;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -28,6 +29,7 @@ class CheckoutOutagesTest {
           .build();
 
   @Test
+  @Tag("long")
   void aCancellationAtAnyStepLeavesNoCharge() {
     cluster
         .everyStepOf(Checkout::run, "order-42", order)

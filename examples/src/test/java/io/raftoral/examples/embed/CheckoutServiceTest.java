@@ -24,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * be assigned.
  */
 @Timeout(120)
+@Tag("quick")
 class CheckoutServiceTest {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
   private static final int ORDERS = 19;

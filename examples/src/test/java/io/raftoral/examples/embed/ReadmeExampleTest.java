@@ -7,10 +7,12 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.TypedRun;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the examples of the README and of the plain API's page. */
+@Tag("quick")
 class ReadmeExampleTest {
 
   @Test

@@ -23,12 +23,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the examples of docs/layouts.md on real sockets and disks. */
 @Timeout(120)
+@Tag("long")
 class LayoutsTest {
   private static final TaskType<String, String> RENDER =
       TaskType.of("render", String.class, String.class)

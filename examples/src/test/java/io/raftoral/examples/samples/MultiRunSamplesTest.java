@@ -15,10 +15,12 @@ import io.raftoral.workflow.WorkflowFailedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the samples for child workflows, continue-as-new, schedules and money transfers. */
+@Tag("long")
 class MultiRunSamplesTest {
   /** Names of the side effects that were executed. */
   private final List<String> effects = new ArrayList<>();

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests when model calls and tool calls are repeated after node crashes and provider errors. */
 @ParameterizedClass(name = "edition {0}")
 @ValueSource(ints = {1, 2})
+@Tag("quick")
 class ModelCallsTest {
   private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
   private Supplier<RuntimeException> fault = () -> new IllegalStateException("nothing is scripted");

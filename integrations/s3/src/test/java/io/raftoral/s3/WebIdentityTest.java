@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -19,6 +20,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /** The credentials of a pod on Amazon EKS, with one loopback server in place of STS and S3. */
 @Isolated
+@Tag("quick")
 class WebIdentityTest {
   private static final String CREDENTIALS =
       """

@@ -1,7 +1,9 @@
 package io.raftoral.transactions;
 
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 
+@Tag("long")
 class H2RestoreTest extends RestoreContract {
   @Override
   DataSource source() {

@@ -1,7 +1,9 @@
 package io.raftoral.transactions;
 
 import io.raftoral.transport.testing.DatabaseServer;
+import org.junit.jupiter.api.Tag;
 
+@Tag("long")
 class MariaDbOnceTest extends InnoDbOnceContract {
   MariaDbOnceTest() {
     super(DatabaseServer.mariaDb());

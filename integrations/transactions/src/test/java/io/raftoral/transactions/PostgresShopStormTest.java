@@ -2,6 +2,7 @@ package io.raftoral.transactions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Timeout;
  * Runs {@link ShopStorm}, a fault-injection test that processes orders while nodes and PostgreSQL
  * are killed, and checks that every order was paid and shipped exactly once.
  */
+@Tag("long")
 class PostgresShopStormTest {
   private static final int ORDERS = 500;
 

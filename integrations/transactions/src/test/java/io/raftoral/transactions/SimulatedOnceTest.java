@@ -9,6 +9,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ParameterizedClass(name = "edition {0}")
 @ValueSource(ints = {1, 2})
+@Tag("quick")
 class SimulatedOnceTest {
   record Order(String id, int cents) {}
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * commit it. With {@code -Draftoral.traces=DIRECTORY} the runs are written as TLA+ modules, which
  * {@code docs/spec/raft/check.sh} compares with the specification of Raft.
  */
+@Tag("quick")
 class GoldenTest {
   private static final Path FILES = Path.of("src/test/resources/golden");
   private static final String INDENT = "    ";

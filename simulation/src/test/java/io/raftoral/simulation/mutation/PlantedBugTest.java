@@ -12,6 +12,7 @@ import java.lang.classfile.constantpool.PoolEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,6 +64,7 @@ class PlantedBugTest {
   }
 
   @Test
+  @Tag("long")
   void prematureReassignmentByANewLeaderIsDetected() {
     try (WorkerJvm worker = new WorkerJvm(Profile.OWNERS)) {
       assertThat(PlantedBug.NEW_LEADER_TAKES_AT_ONCE.find(worker, 100)).isNotNull();
@@ -70,6 +72,7 @@ class PlantedBugTest {
   }
 
   @Test
+  @Tag("long")
   void aSlotThatMovesDuringItsGracePeriodIsFoundSoon() {
     try (WorkerJvm worker = new WorkerJvm(Profile.OWNERS)) {
       assertThat(PlantedBug.GRACE_IGNORED.find(worker, 100)).isNotNull();
@@ -112,6 +115,7 @@ class PlantedBugTest {
   }
 
   @Test
+  @Tag("long")
   void logThatIsReleasedTooEarlyOrNeverIsFound() {
     try (WorkerJvm worker = new WorkerJvm(Profile.DISK)) {
       for (PlantedBug bug :

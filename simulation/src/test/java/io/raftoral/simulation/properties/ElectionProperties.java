@@ -12,12 +12,14 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
 /**
  * Election safety and liveness when leaders crash, pause, are partitioned or transfer leadership.
  */
 @AddLifecycleHook(Tries.class)
+@Tag("quick")
 class ElectionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
   void electsOneLeaderPerTermWithAllCommittedEntries(@ForAll("lostLeaders") SimPlan plan) {

@@ -14,10 +14,12 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
 /** Network partitions: how each side behaves, and whether the logs converge after healing. */
 @AddLifecycleHook(Tries.class)
+@Tag("long")
 class PartitionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
   void onlyTheMajorityCommitsDuringAPartition(@ForAll("leaderPartitions") SimPlan plan) {

@@ -22,10 +22,12 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
 /** Workflow guarantees under repeated leader failures. */
 @AddLifecycleHook(Tries.class)
+@Tag("long")
 class WorkflowProperties {
   private static final int STEPS = 40;
 

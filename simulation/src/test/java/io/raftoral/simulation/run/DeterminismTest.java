@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DeterminismTest {
@@ -46,6 +47,7 @@ class DeterminismTest {
   }
 
   @Test
+  @Tag("long")
   void sameSeedGivesTheSameRunInAnotherJvmWithAnotherCollector()
       throws IOException, InterruptedException {
     Process other =

@@ -9,12 +9,14 @@ import io.raftoral.simulation.run.Simulation;
 import io.raftoral.simulation.trace.Trace;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that {@link DeploymentWorkload} covers rollbacks, both paths of a version marker (with and
  * without a fee), and parents whose child type exists only in the new build.
  */
+@Tag("long")
 class DeploymentSimulationTest {
   @Test
   void runsTakeBothPathsAndParentsWaitWhileBuildsAreRolledOutAndBack() {

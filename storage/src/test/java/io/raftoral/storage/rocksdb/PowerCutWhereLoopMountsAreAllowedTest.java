@@ -7,6 +7,7 @@ import io.raftoral.storage.testing.LoopDisk;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledOnOs(OS.LINUX)
 @Order(2)
+@Tag("long")
 class PowerCutWhereLoopMountsAreAllowedTest {
   private static final int CUTS = Integer.getInteger("raftoral.storage.powerCuts", 20);
   private static final long SEED = Long.getLong("raftoral.storage.seed", 1);

@@ -4,9 +4,11 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StateStoreContract;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract of state stores, on RocksDB. */
+@Tag("quick")
 class RocksStateStoreContractTest extends StateStoreContract {
   @TempDir private Path temporary;
 

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.ai.chat.client.ChatClient;
@@ -66,6 +67,7 @@ class AgentCrashTest {
   }
 
   @Test
+  @Tag("long")
   void onlyTheInFlightCallIsRepeatedAfterACrash() {
     cluster
         .everyStepOf(SupportAgent::run, "s", "my money, please")

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.ai.anthropic.AnthropicChatModel;
 import org.springframework.ai.anthropic.AnthropicChatOptions;
@@ -33,6 +34,7 @@ import org.springframework.util.MimeTypeUtils;
 import reactor.core.publisher.Flux;
 
 /** Tests that recorded responses keep everything that the provider needs in later requests. */
+@Tag("quick")
 class RecordedResponsesTest {
   private static final Payloads JOURNAL = Payloads.ofRequests();
 

@@ -37,6 +37,7 @@ import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -244,6 +245,7 @@ class CooperativeSchedulingTest {
   }
 
   @Test
+  @Tag("long")
   void twentyThousandItemsComplete() {
     assertThat(cluster.start(Campaign::run, "w", 20_000, 50).result()).isTrue();
     assertThat(calls).hasSize(20_000);

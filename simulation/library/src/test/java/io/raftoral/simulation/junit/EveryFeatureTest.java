@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /**
@@ -28,6 +29,7 @@ class EveryFeatureTest {
   private final Features features = new Features(ledger);
 
   @TestFactory
+  @Tag("long")
   Stream<DynamicContainer> everyFeatureSurvivesADisasterAtEveryStep() {
     List<Feature> all = features.all();
     return IntStream.range(0, all.size())

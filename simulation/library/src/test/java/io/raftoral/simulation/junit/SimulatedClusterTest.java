@@ -20,9 +20,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("quick")
 class SimulatedClusterTest {
   /** The idempotency keys of the charges that the external service has received. */
   private final List<String> charges = new ArrayList<>();

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Behaviour that is specific to tasks: waiting for workers, and worker failures. */
@@ -274,6 +275,7 @@ class SimulatedWorkersTest {
   }
 
   @Test
+  @Tag("long")
   void scalingToZeroAndBackFailsNoAttempt() {
     var type =
         open(

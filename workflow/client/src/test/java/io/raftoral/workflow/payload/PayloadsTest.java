@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -27,6 +28,7 @@ import tools.jackson.databind.json.JsonMapper;
  * Tests the JSON format of release 0.1.0, which its runs keep forever, and the string encoding that
  * all releases share.
  */
+@Tag("quick")
 class PayloadsTest {
   private final Payloads payloads = Payloads.of(Format.FIRST);
 

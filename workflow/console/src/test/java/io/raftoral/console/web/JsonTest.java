@@ -7,10 +7,12 @@ import io.raftoral.console.web.Problem.ProblemException;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Tests request body parsing, and that errors use the HTTP API's terms. */
+@Tag("quick")
 class JsonTest {
   enum Colour {
     RED,

@@ -21,10 +21,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests authentication, routing and the rejection of cross-origin browser requests. */
+@Tag("quick")
 class RouterTest {
   private static final String OPERATOR = "0123456789abcdef-operator";
   private static final String READER = "0123456789abcdef-reader";

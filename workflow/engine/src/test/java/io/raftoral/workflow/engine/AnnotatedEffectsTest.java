@@ -24,9 +24,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Timeouts, verifiers and limits configured through {@code @SideEffect}. */
+@Tag("quick")
 class AnnotatedEffectsTest {
   private static final List<String> EVENTS = new ArrayList<>();
 

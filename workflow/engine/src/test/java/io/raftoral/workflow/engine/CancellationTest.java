@@ -14,9 +14,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Cancellation edge cases found by the simulator's random workflows. */
+@Tag("quick")
 class CancellationTest {
   private static final WorkflowType<String, String> CHILD =
       WorkflowType.of("child", 1, String.class, String.class, (context, input) -> input);

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunStatus;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * After the active node crashes or is deposed at any point, runs continue and effects keep their
  * delivery guarantees.
  */
+@Tag("quick")
 class FailoverTest {
   private static final String ALL_OPERATIONS = "acalnmauctal";
 

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -335,6 +336,7 @@ class MarkerSearchTest {
   }
 
   @Test
+  @Tag("long")
   void thousandsOfRunsAreFoundPageByPage() {
     TestCluster cluster = startCluster(order(MarkerSearchTest::oldStep));
     List<String> idsPastTheMarker = new ArrayList<>();

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -168,6 +169,7 @@ class OverdueRunTest {
 
   @ParameterizedTest
   @MethodSource("scenarios")
+  @Tag("long")
   void theTimeoutPrecedesEveryNewStep(Scenario scenario) {
     var type = type(scenario);
     var cluster = new DeployedCluster(scenario.owners(), type);

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
+@Tag("quick")
 class ProgrammingModelTest extends Scenarios {
   private static Consumer<TestCluster> cancel(boolean terminate) {
     return testCluster -> {

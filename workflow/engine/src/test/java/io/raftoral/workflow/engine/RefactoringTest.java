@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,6 +88,7 @@ class RefactoringTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aBuildIsStoppedOrHarmsNoRun(Refactoring refactoring) {
     check(original, refactoring, new Random(refactoring.name().hashCode()), directory);
   }

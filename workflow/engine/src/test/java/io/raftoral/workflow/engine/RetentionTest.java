@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every node removes finished runs after the retention period. */
@@ -141,6 +142,7 @@ class RetentionTest {
   }
 
   @Test
+  @Tag("long")
   void deletionKeepsUpWithRunsThatFinishFasterThanItsBaseRate() {
     TestCluster singleNode =
         program.on(TestCluster.of(1, config -> config.withRetentionMs(1_000), program.type));

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
+@Tag("quick")
 class SignalsTest extends SchedulerScenarios {
   @Test
   void signalsAreReceivedOnceAndInOrderDespiteFailures() {

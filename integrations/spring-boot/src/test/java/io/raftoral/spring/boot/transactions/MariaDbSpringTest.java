@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.WorkflowHandle;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the shared Spring transaction tests on MariaDB, with a {@code JdbcTransactionManager} and
  * auto-commit off.
  */
+@Tag("long")
 class MariaDbSpringTest extends SpringDatabaseContract {
   MariaDbSpringTest() {
     super(WITHOUT_JPA, AUTO_COMMIT_OFF);

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import javax.tools.Diagnostic;
 import javax.tools.JavaFileObject;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ class CompilationLintTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void compileTimeAndRegistrationLintReportTheSameFindings() throws IOException {
     List<Program> programs = new ArrayList<>(Programs.read("nondeterministic.txt"));
     for (Program deterministicProgram : Programs.read("innocent.txt")) {

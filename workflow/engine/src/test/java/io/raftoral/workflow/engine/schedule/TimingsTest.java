@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the fire times of interval and cron schedules, including daylight saving changes. */
@@ -103,6 +104,7 @@ class TimingsTest {
   }
 
   @Test
+  @Tag("long")
   void aDailyScheduleFiresOncePerDayInEveryZone() {
     Instant from = Instant.parse("2025-01-01T12:00:00Z");
     Instant to = Instant.parse("2026-01-01T12:00:00Z");

@@ -11,6 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.test.context.TestPropertySource;
@@ -18,6 +19,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
 @TestPropertySource(properties = "raftoral.payload-store.directory=only-in-production")
 @WorkflowTest(resetRuns = true, simulateInterceptors = true)
+@Tag("quick")
 class WorkflowSliceTest {
   @MockitoBean private Bank bank;
   @Autowired private RaftoralClient client;

@@ -43,12 +43,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests how the {@link Applier} validates committed commands and applies them to the replicated
  * state.
  */
+@Tag("quick")
 class ApplierTest {
   private static final Author FIRST = new Author(Epoch.of(1), 1);
   private static final Author OTHER = new Author(Epoch.of(1), 2);
