@@ -11,15 +11,18 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.platform.commons.util.ExceptionUtils;
 
 /**
  * Tests that runs survive an outage of the value codec, which encrypts their values and may depend
@@ -33,6 +36,7 @@ class CodecOutageTest {
     private final ValueCodec delegate =
         AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
     private volatile boolean down;
+    private volatile Function<String, Exception> failure = IllegalStateException::new;
 
     /** The outage begins when this has counted down to zero. */
     private final AtomicInteger callsUntilOutage = new AtomicInteger(Integer.MAX_VALUE);
@@ -40,7 +44,7 @@ class CodecOutageTest {
     private ValueCodec service() {
       down |= callsUntilOutage.decrementAndGet() == 0;
       if (down) {
-        throw new IllegalStateException("the key service is down");
+        throw ExceptionUtils.throwAsUncheckedException(failure.apply("the key service is down"));
       }
       return delegate;
     }
@@ -145,6 +149,48 @@ class CodecOutageTest {
       cluster.advance(OUTAGE);
       assertThat(executedEffects).isEmpty();
       codec.down = false;
+      assertThat(run.result()).isEqualTo("charge");
+      assertThat(executedEffects).containsExactly("charge");
+    }
+  }
+
+  /** A codec or key supplier that is written in Kotlin throws these without declaring them. */
+  @ParameterizedTest
+  @CsvSource({"result", "variable", "replay"})
+  void aCheckedExceptionIsAnOutageToo(String failsAt) {
+    codec.failure = IOException::new;
+    WorkflowType<String, String> type =
+        WorkflowType.<String, String>of(
+                "pay",
+                1,
+                String.class,
+                String.class,
+                (context, input) -> {
+                  context.sleep(Duration.ofSeconds(2));
+                  context.replicated("payer", String.class, "").set(input);
+                  return context
+                      .sideEffect(
+                          "charge",
+                          String.class,
+                          _ -> {
+                            codec.down = failsAt.equals("result") && executedEffects.isEmpty();
+                            return record("charge");
+                          })
+                      .call();
+                })
+            .withEdition(2);
+    try (SimulatedCluster cluster = cluster("leader", type)) {
+      SimulatedRun<String> run = cluster.start(type, "p", "Ada");
+      cluster.advance(Duration.ofSeconds(1));
+      codec.down = !failsAt.equals("result");
+      if (failsAt.equals("replay")) {
+        cluster.restartAll();
+      }
+      cluster.advance(OUTAGE);
+      codec.down = false;
+      cluster.advance(OUTAGE.multipliedBy(2));
+
+      assertThat(run.describe().problem()).isNull();
       assertThat(run.result()).isEqualTo("charge");
       assertThat(executedEffects).containsExactly("charge");
     }

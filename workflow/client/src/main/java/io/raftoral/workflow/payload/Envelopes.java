@@ -237,12 +237,20 @@ public final class Envelopes {
     try {
       ValueCodec valueCodec = codec.get();
       return valueCodec != null && valueCodec.encodes();
-    } catch (RuntimeException failed) {
+    } catch (Exception failed) {
       throw cannotEncrypt(failed);
     }
   }
 
-  private static PayloadException cannotEncrypt(RuntimeException failed) {
+  /** A codec or store that is written in Kotlin can throw any checked exception. */
+  static void restoreInterrupt(Exception caught) {
+    if (caught instanceof InterruptedException) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static PayloadException cannotEncrypt(Exception failed) {
+    restoreInterrupt(failed);
     return new PayloadException("a value" + CANNOT_ENCRYPT + failed.getMessage(), failed);
   }
 
@@ -286,7 +294,7 @@ public final class Envelopes {
   private static Encoded encode(ValueCodec valueCodec, byte[] value) {
     try {
       return Objects.requireNonNull(valueCodec.encode(value), "the codec returned null");
-    } catch (RuntimeException failed) {
+    } catch (Exception failed) {
       throw cannotEncrypt(failed);
     }
   }
@@ -296,7 +304,7 @@ public final class Envelopes {
     byte[] digest;
     try {
       digest = withDigest ? valueCodec.digest(value) : new byte[0];
-    } catch (RuntimeException failed) {
+    } catch (Exception failed) {
       throw cannotEncrypt(failed);
     }
     return PREFIX
@@ -406,7 +414,8 @@ public final class Envelopes {
   private static byte[] decode(ValueCodec valueCodec, String what, Encoded value) {
     try {
       return Objects.requireNonNull(valueCodec.decode(value), "the codec returned null");
-    } catch (RuntimeException failed) {
+    } catch (Exception failed) {
+      restoreInterrupt(failed);
       throw new PayloadException(what + CANNOT_DECRYPT + failed.getMessage(), failed);
     }
   }
@@ -542,7 +551,8 @@ public final class Envelopes {
     try {
       ValueCodec valueCodec = codec.get();
       return valueCodec == null ? null : Payloads.text(valueCodec.decode(parts.value));
-    } catch (RuntimeException withoutKey) {
+    } catch (Exception withoutKey) {
+      restoreInterrupt(withoutKey);
       return null;
     }
   }

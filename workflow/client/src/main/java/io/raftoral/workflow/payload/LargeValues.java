@@ -4,7 +4,6 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
-import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
@@ -81,7 +80,8 @@ public record LargeValues(
           folder.get() + nowMs.getAsLong() + "-" + tag + hex.toHexDigits(random.getAsLong());
       store.objects().put(name, content);
       return new ValueReference(name, jsonBytes, sha256(content), keyId);
-    } catch (IOException | RuntimeException outage) {
+    } catch (Exception outage) {
+      Envelopes.restoreInterrupt(outage);
       throw failure(
           "a value of " + jsonBytes + " bytes" + CANNOT_WRITE,
           store.objects() + UNAVAILABLE + outage,
@@ -94,7 +94,8 @@ public record LargeValues(
     Optional<byte[]> content;
     try {
       content = store.objects().get(reference.name());
-    } catch (IOException | RuntimeException outage) {
+    } catch (Exception outage) {
+      Envelopes.restoreInterrupt(outage);
       throw failure(what + CANNOT_READ, object + UNAVAILABLE + outage, outage);
     }
     if (content.isEmpty()) {

@@ -97,7 +97,7 @@ final class ListenerThread implements NodeListener, AutoCloseable {
   private void callSafely(Runnable call) {
     try {
       call.run();
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
       log.warn("{} threw an exception, which is ignored", listener.getClass().getName(), e);
     }
   }

@@ -12,7 +12,6 @@ import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
-import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
@@ -159,7 +158,7 @@ final class SharedStore extends ProtocolRelay {
         }
       }
       values.store().objects().delete(probe.name());
-    } catch (IOException | RuntimeException failed) {
+    } catch (Exception failed) {
       errors.add(failed.getMessage());
     }
     return errors.toString();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunProblem;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.platform.commons.util.ExceptionUtils;
 
 @Timeout(120)
 class ListenerThreadTest {
@@ -53,6 +55,22 @@ class ListenerThreadTest {
       await().until(() -> terms.size() == 3);
       assertThat(terms).containsExactly(1L, -1L, 2L);
     }
+  }
+
+  @Test
+  void anUndeclaredCheckedExceptionDoesNotReachTheApplyThread() {
+    NodeListener listener =
+        new NodeListener() {
+          @Override
+          public void checkpointApplied(String node, String workflowId, long position, long term) {
+            terms.add(term);
+            throw ExceptionUtils.throwAsUncheckedException(new IOException("as in Kotlin"));
+          }
+        };
+    try (ListenerThread thread = new ListenerThread("n1", listener)) {
+      thread.checkpointApplied("n1", "w", 0, 7);
+    }
+    assertThat(terms).containsExactly(7L);
   }
 
   /** An application may do this when it is notified that its node has failed. */
