@@ -24,6 +24,8 @@ final class BodyConnection implements InvocationHandler {
           "\\s*(commit|rollback(?!\\s+(\\w+\\s+)?to\\b)|abort|end|begin|start\\s+transaction)\\b.*",
           Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
+  private static final String ACTIVE_TRANSACTION = "25001";
+
   private final Connection connection;
 
   /**
@@ -97,6 +99,10 @@ final class BodyConnection implements InvocationHandler {
         requireIsolation((Integer) Objects.requireNonNull(Objects.requireNonNull(arguments)[0]));
         return null;
       }
+      case "setReadOnly" -> {
+        setReadOnly(arguments != null && Boolean.TRUE.equals(arguments[0]));
+        return null;
+      }
       case "prepareStatement", "prepareCall" -> rejectTransactionControl(arguments);
       case "equals" -> {
         return arguments != null && proxy == arguments[0];
@@ -125,6 +131,22 @@ final class BodyConnection implements InvocationHandler {
               + ": use Transactions.withIsolation(…)");
     }
     Dialects.setLocalIsolation(connection, level);
+  }
+
+  /**
+   * PostgreSQL's driver refuses this after any statement, including {@link StatementCanceller}'s.
+   */
+  private void setReadOnly(boolean readOnly) throws SQLException {
+    try {
+      connection.setReadOnly(readOnly);
+    } catch (SQLException refused) {
+      if (!ACTIVE_TRANSACTION.equals(refused.getSQLState()) || !Dialects.isPostgres(connection)) {
+        throw refused;
+      }
+      try (Statement statement = connection.createStatement()) {
+        statement.execute(readOnly ? "SET TRANSACTION READ ONLY" : "SET TRANSACTION READ WRITE");
+      }
+    }
   }
 
   private static @Nullable Object call(

@@ -202,6 +202,31 @@ class PostgresPgBouncerTest {
     assertABodyCanRaiseItsIsolation();
   }
 
+  @Test
+  void aBodyMayBeReadOnlyBeforeAndAfterAnInterrupt() throws SQLException {
+    TransactionBody<String, RuntimeException> readOnly =
+        connection -> {
+          connection.setReadOnly(true);
+          try (var query = connection.createStatement();
+              var row = query.executeQuery("SHOW transaction_read_only")) {
+            return row.next() ? row.getString(1) : "";
+          }
+        };
+    assertThat(transactions.inTransaction(readOnly)).isEqualTo("on");
+    assertThatThrownBy(
+            () ->
+                transactions.inTransaction(
+                    _ -> {
+                      Thread.currentThread().interrupt();
+                      throw new InterruptedException();
+                    }))
+        .isInstanceOf(InterruptedException.class);
+    assertThat(Thread.interrupted()).isTrue();
+
+    assertThat(transactions.inTransaction(readOnly)).isEqualTo("on");
+    assertNoSessionState();
+  }
+
   private long waitingSessions(String statement) {
     return database.number(
         "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '"
