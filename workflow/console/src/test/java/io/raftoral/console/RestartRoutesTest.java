@@ -116,6 +116,18 @@ class RestartRoutesTest {
   }
 
   @Test
+  void aRepeatedRestartAtTheSuggestedPointCreatesOneRun() {
+    failOrder("twice", false);
+    assertThat(console.post("/runs/twice/restart", null, "Idempotency-Key", "k").status())
+        .isEqualTo(200);
+    long run = node.client().describe("twice").summary().run();
+
+    assertThat(console.post("/runs/twice/restart", null, "Idempotency-Key", "k").status())
+        .isEqualTo(200);
+    assertThat(node.client().describe("twice").summary().run()).isEqualTo(run);
+  }
+
+  @Test
   void aBatchRestartsOnlyRunsWithASafePoint() {
     failOrder("safe", false);
     failOrder("unsafe", true);
