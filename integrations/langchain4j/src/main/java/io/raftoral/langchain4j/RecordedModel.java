@@ -75,9 +75,13 @@ final class RecordedModel implements ChatModel {
   public ChatResponse doChat(ChatRequest request) {
     if (ModelCalls.areRecorded()) {
       ServiceTool.check(request.toolSpecifications());
-      return read(
-          calls.askAloud(
-              newMessages(request), chunkConsumer -> ask(resolveMedia(request), chunkConsumer)));
+      ChatResponse response =
+          read(
+              calls.askAloud(
+                  newMessages(request),
+                  chunkConsumer -> ask(resolveMedia(request), chunkConsumer)));
+      UnknownOutcomes.rejectRepetition(request, response.aiMessage());
+      return response;
     }
     if (Workflow.isEffect()) {
       return CountedModel.of(ChatModel.class, model, calls).chat(resolveMedia(request));

@@ -13,6 +13,7 @@ import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.StoredText;
 import io.raftoral.agents.ToolCalls;
+import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.weave.Twin;
@@ -86,6 +87,16 @@ final class ServiceTool implements ToolExecutor {
     if (!ModelCalls.areRecorded()) {
       throw new ElsewhereException("tool " + request.name());
     }
+    try {
+      return executeInWorkflow(request, context);
+    } catch (OutcomeUnknownException | ToolExecutionException failed) {
+      UnknownOutcomes.remember(failed);
+      throw failed;
+    }
+  }
+
+  private ToolExecutionResult executeInWorkflow(
+      ToolExecutionRequest request, InvocationContext context) {
     if (isWorkflowCode) {
       try {
         return forModel(tool.executeWithContext(request, context));

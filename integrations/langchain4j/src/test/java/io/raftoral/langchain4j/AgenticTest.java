@@ -4,6 +4,7 @@ import static io.raftoral.agents.scripted.ScriptedReply.text;
 import static io.raftoral.agents.scripted.ScriptedReply.tool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.langchain4j.agent.tool.Tool;
 import dev.langchain4j.agentic.Agent;
@@ -16,8 +17,10 @@ import dev.langchain4j.service.V;
 import io.raftoral.agents.scripted.ScriptedProvider;
 import io.raftoral.agents.scripted.ScriptedReply;
 import io.raftoral.simulation.junit.Disaster;
+import io.raftoral.simulation.junit.EffectMoment;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.util.Map;
@@ -139,13 +142,14 @@ class AgenticTest {
     }
   }
 
+  private volatile boolean retriesFailedTools;
   private final ScriptedProvider provider =
       ScriptedProvider.start(
           0,
           request -> {
             String asked = request.lastMessage();
             ScriptedReply researchReply =
-                asked.startsWith("research")
+                asked.startsWith("research") || (retriesFailedTools && !asked.startsWith("a book"))
                     ? tool("search", "{\"topic\": \"tea\"}")
                     : text("tea is old");
             return asked.startsWith("write") ? text("Once upon a time") : researchReply;
@@ -187,6 +191,25 @@ class AgenticTest {
         .everyStepOf(Newsroom::run, "n", "tea")
         .withCheck(run -> assertThat(provider.requests()).hasSizeBetween(3, 4))
         .survives(Disaster.COLD_RESTART);
+  }
+
+  @Test
+  void theModelCannotRepeatAToolWhoseOutcomeIsUnknown() {
+    retriesFailedTools = true;
+    cluster.killLeader(EffectMoment.DURING, "tool search");
+
+    Throwable failure = catchThrowable(cluster.start(Newsroom::run, "n", "tea")::result);
+
+    assertThat(library.searches).hasValue(1);
+    assertThat(failure).hasStackTraceContaining(OutcomeUnknownException.class.getName());
+  }
+
+  @Test
+  void theModelMayAnswerWithoutAToolWhoseOutcomeIsUnknown() {
+    cluster.killLeader(EffectMoment.DURING, "tool search");
+
+    assertThat(cluster.start(Newsroom::run, "n", "tea").result()).isEqualTo("Once upon a time");
+    assertThat(library.searches).hasValue(1);
   }
 
   @ParameterizedTest

@@ -195,6 +195,9 @@ public enum RunFeature {
 
   /** Replay decrypts the reason why a completion's response was unreadable. */
   DECRYPTED_COMPLETION_ERRORS(Format.EIGHTH, Scope.JOURNAL),
+
+  /** A LangChain4j agent throws if its model repeats a tool whose outcome is unknown. */
+  REJECTED_TOOL_REPETITIONS(Format.EIGHTH, Scope.JOURNAL),
   ;
 
   /** Which runs have a feature. */
