@@ -2,15 +2,21 @@ package io.raftoral.spring.ai;
 
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import java.lang.reflect.Field;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.slf4j.LoggerFactory;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.memory.MessageWindowChatMemory;
 import org.springframework.ai.chat.messages.Message;
@@ -19,7 +25,10 @@ import org.springframework.ai.chat.messages.Message;
  * A chat memory that is scoped to a run. It is not recorded, because a replay rebuilds it from the
  * recorded responses. Outside workflows it delegates to the application's memory.
  */
+@AllowNondeterminism(reason = "workflow code sees only the memory of its run")
 final class RunChatMemory implements ChatMemory {
+  private static final AtomicBoolean WARNED = new AtomicBoolean();
+
   private final ChatMemory applicationMemory;
   private final Supplier<? extends ChatMemory> memoryFactory;
   private final ModelCalls calls;
@@ -28,8 +37,18 @@ final class RunChatMemory implements ChatMemory {
    * The memory of each run. The key is the workflow context, which is new for every replay, so a
    * replay starts with an empty memory.
    */
-  private final Map<WorkflowContext, ChatMemory> runs =
+  private final Map<WorkflowContext, Run> runs = Collections.synchronizedMap(new WeakHashMap<>());
+
+  private final Map<EffectContext, Map<String, Copy>> copies =
       Collections.synchronizedMap(new WeakHashMap<>());
+
+  private record Run(ChatMemory memory, Set<String> conversations) {}
+
+  /**
+   * A side effect's copy of a conversation. It is found by the identity of its ID, because streams
+   * call the memory on other threads, and other advisors must see the application's ID.
+   */
+  private record Copy(String id, ChatMemory memory) {}
 
   /**
    * Wraps the application's memory.
@@ -70,15 +89,63 @@ final class RunChatMemory implements ChatMemory {
     }
   }
 
-  private ChatMemory currentMemory() {
-    return ModelCalls.areRecorded()
-        ? runs.computeIfAbsent(Workflow.context(), any -> memoryFactory.get())
-        : applicationMemory;
+  /**
+   * Returns the conversation ID for a prompt in a side effect. If workflow code uses the
+   * conversation, the result selects a copy of it. Other runs may use the same ID, and a replay
+   * would not repeat a change to the run's own memory.
+   */
+  String isolate(String conversation) {
+    Run run = Workflow.isRunning() ? runs.get(Workflow.context()) : null;
+    if (run == null || !run.conversations().contains(conversation)) {
+      warnOfSharing();
+      return conversation;
+    }
+    return copies
+        .computeIfAbsent(Workflow.effect(), any -> new ConcurrentHashMap<>())
+        .computeIfAbsent(
+            conversation,
+            any -> {
+              ChatMemory memory = memoryFactory.get();
+              memory.add(conversation, run.memory().get(conversation));
+              return new Copy(new String(conversation), memory);
+            })
+        .id();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // see Copy
+  private ChatMemory memoryOf(String conversation) {
+    if (ModelCalls.areRecorded()) {
+      Run run =
+          runs.computeIfAbsent(
+              Workflow.context(),
+              any -> new Run(memoryFactory.get(), ConcurrentHashMap.newKeySet()));
+      run.conversations().add(conversation);
+      return run.memory();
+    }
+    synchronized (copies) {
+      for (Map<String, Copy> ofEffect : copies.values()) {
+        Copy copy = ofEffect.get(conversation);
+        if (copy != null && copy.id() == conversation) {
+          return copy.memory();
+        }
+      }
+    }
+    warnOfSharing();
+    return applicationMemory;
+  }
+
+  private static void warnOfSharing() {
+    if (Workflow.isEffect() && !WARNED.getAndSet(true)) {
+      LoggerFactory.getLogger(RunChatMemory.class)
+          .warn(
+              "Side effect {} uses the application's ChatMemory, not that of its run. Use a conversation ID that is unique to the user, or pass the run's messages as an argument",
+              Workflow.effect().effect());
+    }
   }
 
   @Override
   public void add(String conversation, List<Message> messages) {
-    currentMemory()
+    memoryOf(conversation)
         .add(
             conversation,
             ModelCalls.areRecorded()
@@ -103,11 +170,11 @@ final class RunChatMemory implements ChatMemory {
 
   @Override
   public List<Message> get(String conversation) {
-    return currentMemory().get(conversation);
+    return memoryOf(conversation).get(conversation);
   }
 
   @Override
   public void clear(String conversation) {
-    currentMemory().clear(conversation);
+    memoryOf(conversation).clear(conversation);
   }
 }

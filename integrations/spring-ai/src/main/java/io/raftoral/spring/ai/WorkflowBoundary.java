@@ -3,6 +3,7 @@ package io.raftoral.spring.ai;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.workflow.Workflow;
 import java.lang.reflect.Field;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.springframework.ai.chat.client.ChatClientRequest;
 import org.springframework.ai.chat.client.ChatClientResponse;
@@ -16,6 +17,7 @@ import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.prompt.ChatOptions;
 import org.springframework.ai.model.tool.ToolCallingChatOptions;
 import org.springframework.core.Ordered;
+import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Flux;
 
 /**
@@ -43,7 +45,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
   public ChatClientResponse adviseCall(ChatClientRequest request, CallAdvisorChain chain) {
     if (!ModelCalls.areRecorded()) {
       checkOwner(request);
-      return chain.nextCall(request);
+      return chain.nextCall(isolateMemory(request, chain.getCallAdvisors()));
     }
     chain.getCallAdvisors().forEach(WorkflowBoundary::check);
     ChatClientRequest.Builder workflowRequest =
@@ -63,7 +65,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
       ChatClientRequest request, StreamAdvisorChain chain) {
     if (!ModelCalls.areRecorded()) {
       checkOwner(request);
-      return chain.nextStream(request);
+      return chain.nextStream(isolateMemory(request, chain.getStreamAdvisors()));
     }
     return chain instanceof CallAdvisorChain callChain
         ? Flux.just(
@@ -73,6 +75,26 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
         : Flux.error(
             new IllegalStateException(
                 "this advisor chain supports only streaming, which workflow code cannot use: use call()"));
+  }
+
+  /** Keeps a side effect's prompt out of the conversations of other runs. */
+  private static ChatClientRequest isolateMemory(
+      ChatClientRequest request, List<? extends Advisor> advisors) {
+    Object conversation = request.context().get(ChatMemory.CONVERSATION_ID);
+    for (Advisor advisor : advisors) {
+      if (conversation != null
+          && advisor instanceof MemoryAdvisor
+          && advisor.getOrder() < ModelStep.ORDER) {
+        Field field = ReflectionUtils.findField(advisor.getClass(), null, ChatMemory.class);
+        if (field != null && value(field, advisor) instanceof RunChatMemory memory) {
+          return request
+              .mutate()
+              .context(ChatMemory.CONVERSATION_ID, memory.isolate(conversation.toString()))
+              .build();
+        }
+      }
+    }
+    return request;
   }
 
   private ChatClientRequest withTools(ChatClientRequest request) {
