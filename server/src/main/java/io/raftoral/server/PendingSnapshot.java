@@ -49,7 +49,7 @@ final class PendingSnapshot {
             checkNotCancelled();
             onProgress.run();
           });
-    } catch (IOException | RuntimeException | Error e) {
+    } catch (Exception | Error e) {
       if (blob != null) {
         blob.close();
       }

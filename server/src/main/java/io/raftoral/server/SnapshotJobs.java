@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.server.internal.ReplicaHost;
-import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -90,7 +89,7 @@ final class SnapshotJobs {
       PendingSnapshot pending = state.capture(job.export());
       // A separate task, so that the simulator can apply commands in between.
       host.runSnapshotTask(() -> write(job, pending, startNanos));
-    } catch (IOException | RuntimeException | Error e) {
+    } catch (Exception | Error e) {
       failed(job, e);
     }
   }
@@ -104,7 +103,7 @@ final class SnapshotJobs {
           state.commit(written.blob(), written.metadata().index());
         }
       }
-    } catch (IOException | RuntimeException | Error e) {
+    } catch (Exception | Error e) {
       failed(job, e);
       return;
     }

@@ -16,15 +16,18 @@ import io.raftoral.storage.DataDirectory;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.util.ExceptionUtils;
 
 /**
  * Tests snapshots that fail with an error or hang, and changes between states in memory and on
@@ -53,6 +56,40 @@ class FaultySnapshotTest {
           .hasCauseInstanceOf(NoClassDefFoundError.class);
       assertThat(text(server.submit(bytes("b")))).isEqualTo("2");
       assertThat(root.resolve("n1/server")).isDirectoryNotContaining("glob:**.tmp");
+    }
+  }
+
+  /** A state machine that is written in Kotlin can throw any exception. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void undeclaredCheckedExceptionFailsOnlyOneSnapshot(boolean concurrent) {
+    AtomicBoolean broken = new AtomicBoolean();
+    Journal journal =
+        new Journal() {
+          @Override
+          public void writeSnapshot(OutputStream out) throws IOException {
+            if (broken.get()) {
+              throw ExceptionUtils.throwAsUncheckedException(new SQLException("locked"));
+            }
+            super.writeSnapshot(out);
+          }
+
+          @Override
+          public Optional<SnapshotWriter> captureSnapshot() {
+            return concurrent ? Optional.of(this::writeSnapshot) : Optional.empty();
+          }
+        };
+    try (TestServers servers = new TestServers(root, 1)) {
+      RaftServer server = servers.start("n1", builder -> builder.stateMachine(journal));
+      server.submit(bytes("a")).join();
+      broken.set(true);
+      assertThat(failure(server.snapshot().orTimeout(2, TimeUnit.MINUTES)))
+          .hasCauseInstanceOf(SQLException.class);
+      assertThat(root.resolve("n1/server")).isDirectoryNotContaining("glob:**.tmp");
+
+      broken.set(false);
+      server.snapshot().join();
+      assertThat(server.status().snapshotIndex()).isPositive();
     }
   }
 
