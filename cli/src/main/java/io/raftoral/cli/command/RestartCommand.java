@@ -1,5 +1,6 @@
 package io.raftoral.cli.command;
 
+import io.raftoral.workflow.client.RunTargets;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
@@ -67,7 +68,8 @@ final class RestartCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     String requestId = run.requestId();
-    long position;
+    LaterSignals later = dropSignals ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
+long position;
     BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
       String newKey = givenPosition == null ? run.restartKeyWarning(cluster, id) : "";
@@ -90,11 +92,9 @@ final class RestartCommand implements Callable<Integer> {
           return ExitCode.OK;
         }
         position = suggestedPosition(plan);
-      } else {
-        position = givenPosition;
-      }
-      LaterSignals later = dropSignals ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
-      run.of(cluster).restart(id, position, later, requestId);
+      RunTargets.restartAsPlanned(run.of(cluster), id, plan, later, requestId);
+} else { position = givenPosition;
+run.of(cluster).restart(id, position, later, requestId); }
       blocked = BlockedNotice.of(cluster, id);
     }
     screen.line(

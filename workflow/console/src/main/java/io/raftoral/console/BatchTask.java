@@ -1,5 +1,8 @@
 package io.raftoral.console;
 
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.LaterSignals;
+import io.raftoral.workflow.client.RunTargets;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
@@ -68,24 +71,22 @@ record BatchTask(
         var _ = client.retry(workflow);
       }
       case RESTART ->
-          client.restart(
-              workflow, position == null ? suggestedPosition(client, workflow) : position, key);
+          { if (position == null) { RunTargets.restartAsPlanned(client, workflow, plan(client, workflow), LaterSignals.DELIVER_AGAIN, key); } else { client.restart(workflow, position, key); } }
       case RETRY_STEP -> client.retryStep(workflow, stepOrAll(), key);
       case FAIL_STEP -> client.failStep(workflow, stepOrAll(), key);
       case SIGNAL -> client.signal(workflow, name(), key, json());
     }
   }
 
-  private long suggestedPosition(RaftoralClient client, String workflow) {
-    if (!Boolean.TRUE.equals(onlyIfSafe)) {
-      return client.restartPoint(workflow);
-    }
+  private RestartPlan plan(RaftoralClient client, String workflow) {
     RestartPlan plan = client.restartPlan(workflow, 0);
-    if (!plan.warning().isEmpty()) {
+    if (Boolean.TRUE.equals(onlyIfSafe) && !plan.warning().isEmpty()) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
     }
-    return plan.position();
+    var _ = plan.positionOrThrow();
+if (!plan.warning().isEmpty()) { QueuedLog.of(BatchTask.class).warn("{}", plan.warning()); }
+return plan;
   }
 
   /** Whether the action ends runs, which releases their queue permits. */

@@ -162,8 +162,8 @@ final class NodeAccess {
               var key,
               var run,
               var by,
-              var drops) ->
-          new Request.Restart(id, position, version, key, run, requester(name, by), drops);
+              var drops, var steps) ->
+          new Request.Restart(id, position, version, key, run, requester(name, by), drops, steps);
       default -> request;
     };
   }

@@ -141,7 +141,7 @@ final class Commands {
       }
       case Request.Restart restart -> {
         checkRunTargetSupported(restart, restart.run());
-        yield restarts.restart(restart);
+        yield restarts.restart(restart, runs);
       }
       case Request.DecideStep step -> {
         RunInfo.checkId(step.workflowId());

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.request;
 
+import io.raftoral.workflow.wire.Result;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
@@ -77,6 +78,9 @@ final class RestartCommands {
 
     private final Reencryption reencryption;
     private long bytes;
+
+/** The successful steps of the whole source journal, including those that are not copied. */
+private long steps;
 
     JournalCopy(Reencryption reencryption) {
       this.reencryption = reencryption;
@@ -178,18 +182,16 @@ final class RestartCommands {
             request.requestId(),
             request.run(),
             request.by(),
-            false),
-        (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
+            false), runs, (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
   }
 
-  Command restart(Request.Restart request) {
-    return restart(request, (keys, _) -> keys.newKeys());
+  Command restart(Request.Restart request, Runs runs) { return restart(request, runs, (keys, _) -> keys.newKeys());
   }
 
   private Command restart(
-      Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
+      Request.Restart request, Runs runs, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
     try {
-      return command(request, chooseKeys);
+      return command(request, runs, chooseKeys);
     } catch (PayloadException codecOutage) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
@@ -198,7 +200,7 @@ final class RestartCommands {
   }
 
   private Command command(
-      Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
+      Request.Restart request, Runs runs, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
     String id = request.workflowId();
     long position = request.position();
     RunInfo source = reader.info(id);
@@ -238,7 +240,12 @@ final class RestartCommands {
     RunHead head = reader.head(source);
     long signalCount =
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
-    JournalCopy copy = copyJournal(source, position, request.dropsSignals());
+    // Read before the journal, which the effect enters when it ends. Edition 1 restarts despite it.
+boolean hasEffectInFlight = source.rules().edition() >= 2 && !head.status().ended() && runs.activities(source.run(), Integer.MAX_VALUE).stream().anyMatch(activity -> activity.kind().equals("effect"));
+JournalCopy copy = copyJournal(source, position, request.dropsSignals());
+if (request.expectedSteps() != Request.Restart.ANY_STEPS && (hasEffectInFlight || copy.steps != request.expectedSteps())) {
+throw RequestErrors.badRequest("workflow \"" + id + "\" was not restarted: it has just taken a step, which would run again; check its history and try again");
+}
     if (!source.cooperative()
         && copy.forkedAt != JournalCopy.JOINED
         && !isHeldAt(source, head, position)) {
@@ -354,7 +361,11 @@ final class RestartCommands {
     }
   }
 
-  private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
+  private static boolean isSuccessfulStep(Outcome outcome) {
+return outcome instanceof Outcome.EffectDone effect ? effect.result() instanceof Result.Value : outcome instanceof Outcome.ChildStarted || outcome instanceof Outcome.MessageSent;
+}
+
+private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
     JournalCopy copy =
         new JournalCopy(
             new Reencryption(
@@ -377,6 +388,7 @@ final class RestartCommands {
       StateReader.JournalPage page = reader.journalPage(source, cursor, PAGE_SIZE);
       for (StateReader.JournalPage.BranchEntry branchEntry : page.entries()) {
         BranchPath branch = branchEntry.branch();
+copy.steps += isSuccessfulStep(branchEntry.entry().outcome()) ? 1 : 0;
         long mainPosition =
             branch.path().isEmpty()
                 ? branchEntry.entry().position()

@@ -1,0 +1,85 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.workflow.LaterSignals;
+import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.client.ClientCodec;
+import io.raftoral.workflow.client.RunTargets;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Request;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A restart from a suggested point repeats no step that has succeeded since the suggestion. */
+class PlannedRestartTest {
+  private final OutageCluster cluster = new OutageCluster();
+
+  private RestartPlan planWhileChargeWaits(Rules rules) {
+    var child = rules.type("child", (context, _) -> context.receive("go", String.class));
+    cluster.run(rules.type((context, _) -> {
+      var _ = context.startChild(child, "c", "");
+      context.signal("c", "go", "");
+      return cluster.step(context, "reserve").call() + cluster.step(context, "charge").thenWait().call() + cluster.step(context, "ship").call();
+    }), child);
+    return cluster.client.restartPlan("w", 0);
+  }
+
+  private void restart(RestartPlan plan) {
+    RunTargets.restartAsPlanned(cluster.client, "w", plan, LaterSignals.DELIVER_AGAIN, "once");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aLaterSuccessRefusesThePlanButNotAnExplicitPosition(Rules rules) {
+    RestartPlan plan = planWhileChargeWaits(rules);
+    cluster.down.clear();
+    cluster.client.retryStep("w", "charge");
+    cluster.racing.finish();
+
+    assertThatThrownBy(() -> restart(plan)).hasMessageContaining("has just taken a step");
+    cluster.assertBooked("reserve", "charge", "ship");
+
+    cluster.client.restart("w", plan.position());
+    cluster.assertBooked("reserve", "charge", "ship", "charge", "ship");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void laterFailuresAndARepeatedRequestAreAccepted(Rules rules) {
+    RestartPlan plan = planWhileChargeWaits(rules);
+    cluster.client.retryStep("w", "charge");
+    cluster.racing.finish();
+    cluster.down.clear();
+
+    for (int i = 0; i < 2; i++) {
+      restart(plan);
+      cluster.assertBooked("reserve", "charge", "charge", "ship");
+    }
+  }
+
+  @Test
+  void anUncommittedSuccessRefusesThePlan() {
+    RestartPlan plan = planWhileChargeWaits(Rules.EDITION_2);
+    int calls = cluster.calls.size();
+    cluster.down.clear();
+    cluster.racing.propose(new Request.DecideStep("w", "retry", "", false, 0, "", Request.DecideStep.OPEN_RUN));
+    for (int i = 0; i < 20 && cluster.calls.size() == calls; i++) {
+      cluster.racing.commitOnce();
+      cluster.racing.runAhead(1);
+    }
+    assertThat(cluster.calls).hasSize(calls + 1);
+
+    assertThatThrownBy(() -> restart(plan)).hasMessageContaining("has just taken a step");
+    cluster.assertBooked("reserve", "charge", "ship");
+  }
+
+  @Test
+  void aPlanWithoutStepsReachesTheNode() throws InvalidProtocolBufferException {
+    var call = new ClientCodec.Call(new Request.Restart("w", 0, 0, "r", 0, "", false, 0), false);
+    assertThat(ClientCodec.decodeCall(ClientCodec.encode(call))).isEqualTo(call);
+  }
+}
