@@ -50,6 +50,7 @@ final class FailureDictionary {
 
   FailureDictionary() {
     texts.add("");
+numbers.put("", NONE);
   }
 
   /** Returns the normalized failure message of a result; empty if the result is not a failure. */
@@ -92,7 +93,7 @@ final class FailureDictionary {
       texts.add(text);
       numbers.put(text, entryNumber);
     }
-    return text.isEmpty() ? NONE : entryNumber;
+    return entryNumber;
   }
 
   String text(int number) {
