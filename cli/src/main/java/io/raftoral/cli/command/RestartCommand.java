@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.workflow.client.RunTargets;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
@@ -10,6 +9,7 @@ import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.client.RunTargets;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -69,7 +69,7 @@ final class RestartCommand implements Callable<Integer> {
   public Integer call() {
     String requestId = run.requestId();
     LaterSignals later = dropSignals ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
-long position;
+    long position;
     BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
       String newKey = givenPosition == null ? run.restartKeyWarning(cluster, id) : "";
@@ -92,9 +92,11 @@ long position;
           return ExitCode.OK;
         }
         position = suggestedPosition(plan);
-      RunTargets.restartAsPlanned(run.of(cluster), id, plan, later, requestId);
-} else { position = givenPosition;
-run.of(cluster).restart(id, position, later, requestId); }
+        RunTargets.restartAsPlanned(run.of(cluster), id, plan, later, requestId);
+      } else {
+        position = givenPosition;
+        run.of(cluster).restart(id, position, later, requestId);
+      }
       blocked = BlockedNotice.of(cluster, id);
     }
     screen.line(

@@ -337,7 +337,11 @@ final class ActionRoutes {
                   later,
                   client.scheduling(id, client.describe(id).summary().run()))));
     }
-    if (requestedPosition == null) { RunTargets.restartAsPlanned(acting, id, plan, later, call.idempotencyKey()); } else { acting.restart(id, position, later, call.idempotencyKey()); }
+    if (requestedPosition == null) {
+      RunTargets.restartAsPlanned(acting, id, plan, later, call.idempotencyKey());
+    } else {
+      acting.restart(id, position, later, call.idempotencyKey());
+    }
     return Json.ok(new RestartView(true, command, plan.warning(), keyWarning, null));
   }
 

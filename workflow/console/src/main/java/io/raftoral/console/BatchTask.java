@@ -1,13 +1,13 @@
 package io.raftoral.console;
 
-import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.LaterSignals;
-import io.raftoral.workflow.client.RunTargets;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.web.Problem.ProblemException;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.client.RunTargets;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
@@ -70,8 +70,14 @@ record BatchTask(
       case RETRY -> {
         var _ = client.retry(workflow);
       }
-      case RESTART ->
-          { if (position == null) { RunTargets.restartAsPlanned(client, workflow, plan(client, workflow), LaterSignals.DELIVER_AGAIN, key); } else { client.restart(workflow, position, key); } }
+      case RESTART -> {
+        if (position == null) {
+          RunTargets.restartAsPlanned(
+              client, workflow, plan(client, workflow), LaterSignals.DELIVER_AGAIN, key);
+        } else {
+          client.restart(workflow, position, key);
+        }
+      }
       case RETRY_STEP -> client.retryStep(workflow, stepOrAll(), key);
       case FAIL_STEP -> client.failStep(workflow, stepOrAll(), key);
       case SIGNAL -> client.signal(workflow, name(), key, json());
@@ -85,8 +91,10 @@ record BatchTask(
           RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
     }
     var _ = plan.positionOrThrow();
-if (!plan.warning().isEmpty()) { QueuedLog.of(BatchTask.class).warn("{}", plan.warning()); }
-return plan;
+    if (!plan.warning().isEmpty()) {
+      QueuedLog.of(BatchTask.class).warn("{}", plan.warning());
+    }
+    return plan;
   }
 
   /** Whether the action ends runs, which releases their queue permits. */

@@ -125,7 +125,9 @@ public final class ClientCodec {
                 .setRun(restart.run())
                 .setBy(restart.by())
                 .setDropsSignals(restart.dropsSignals());
-if (restart.expectedSteps() != Request.Restart.ANY_STEPS) { body.setExpectedSteps(restart.expectedSteps()); }
+        if (restart.expectedSteps() != Request.Restart.ANY_STEPS) {
+          body.setExpectedSteps(restart.expectedSteps());
+        }
         boolean plain = restart.run() == Request.Command.ANY_RUN && !restart.dropsSignals();
         var ignored = plain ? out.setRestart(body) : out.setRestartRun(body);
       }
@@ -357,7 +359,8 @@ if (restart.expectedSteps() != Request.Restart.ANY_STEPS) { body.setExpectedStep
         in.getRequestId(),
         in.getRun(),
         in.getBy(),
-        in.getDropsSignals(), in.hasExpectedSteps() ? in.getExpectedSteps() : Request.Restart.ANY_STEPS);
+        in.getDropsSignals(),
+        in.hasExpectedSteps() ? in.getExpectedSteps() : Request.Restart.ANY_STEPS);
   }
 
   private static IdReuse reuse(WorkflowProto.IdReuse reuse) throws InvalidProtocolBufferException {

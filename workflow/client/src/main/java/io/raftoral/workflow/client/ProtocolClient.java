@@ -613,13 +613,20 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public void restart(String id, long position, LaterSignals later, String requestId) {
-restart(id, position, later, requestId, Request.Restart.ANY_STEPS);
-}
+    restart(id, position, later, requestId, Request.Restart.ANY_STEPS);
+  }
 
-void restart(String id, long position, LaterSignals later, String requestId, long expectedSteps) {
+  void restart(String id, long position, LaterSignals later, String requestId, long expectedSteps) {
     sendCommand(
         new Request.Restart(
-            id, position, 0, requestId, run, callerIdentity, later == LaterSignals.DROP, expectedSteps));
+            id,
+            position,
+            0,
+            requestId,
+            run,
+            callerIdentity,
+            later == LaterSignals.DROP,
+            expectedSteps));
   }
 
   @Override

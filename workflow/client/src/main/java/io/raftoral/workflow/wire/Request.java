@@ -464,26 +464,36 @@ public sealed interface Request {
    *     run's journal, not to a successor's
    * @param dropsSignals whether to drop the signals received after the position, instead of
    *     redelivering them
-   * @param expectedSteps the number of successful side effects, started children and sent messages from which the position was derived, or {@link #ANY_STEPS}
-*/ record Restart(
+   * @param expectedSteps the number of successful side effects, started children and sent messages
+   *     from which the position was derived, or {@link #ANY_STEPS}
+   */
+  record Restart(
       String workflowId,
       long position,
       int version,
       String requestId,
       long run,
       String by,
-      boolean dropsSignals, long expectedSteps) implements Command {
-/** Restarts the run whatever steps it has taken. */
-public static final long ANY_STEPS = -1;
-
+      boolean dropsSignals,
+      long expectedSteps)
+      implements Command {
+    /** Restarts the run whatever steps it has taken. */
+    public static final long ANY_STEPS = -1;
 
     /** The maximum size of the copied entries and signals, which must fit in one log command. */
     public static final int MAX_COPIED_BYTES = 3 << 20;
 
-/** Creates a restart from a position that the caller has chosen. */
-public Restart(String workflowId, long position, int version, String requestId, long run, String by, boolean dropsSignals) {
-this(workflowId, position, version, requestId, run, by, dropsSignals, ANY_STEPS);
-}
+    /** Creates a restart from a position that the caller has chosen. */
+    public Restart(
+        String workflowId,
+        long position,
+        int version,
+        String requestId,
+        long run,
+        String by,
+        boolean dropsSignals) {
+      this(workflowId, position, version, requestId, run, by, dropsSignals, ANY_STEPS);
+    }
 
     /** Targets the workflow's current run. */
     public Restart(String workflowId, long position, int version, String requestId) {

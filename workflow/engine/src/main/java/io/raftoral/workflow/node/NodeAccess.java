@@ -162,7 +162,8 @@ final class NodeAccess {
               var key,
               var run,
               var by,
-              var drops, var steps) ->
+              var drops,
+              var steps) ->
           new Request.Restart(id, position, version, key, run, requester(name, by), drops, steps);
       default -> request;
     };

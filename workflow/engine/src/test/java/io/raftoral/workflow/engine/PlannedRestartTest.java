@@ -20,11 +20,16 @@ class PlannedRestartTest {
 
   private RestartPlan planWhileChargeWaits(Rules rules) {
     var child = rules.type("child", (context, _) -> context.receive("go", String.class));
-    cluster.run(rules.type((context, _) -> {
-      var _ = context.startChild(child, "c", "");
-      context.signal("c", "go", "");
-      return cluster.step(context, "reserve").call() + cluster.step(context, "charge").thenWait().call() + cluster.step(context, "ship").call();
-    }), child);
+    cluster.run(
+        rules.type(
+            (context, _) -> {
+              var _ = context.startChild(child, "c", "");
+              context.signal("c", "go", "");
+              return cluster.step(context, "reserve").call()
+                  + cluster.step(context, "charge").thenWait().call()
+                  + cluster.step(context, "ship").call();
+            }),
+        child);
     return cluster.client.restartPlan("w", 0);
   }
 
@@ -66,7 +71,8 @@ class PlannedRestartTest {
     RestartPlan plan = planWhileChargeWaits(Rules.EDITION_2);
     int calls = cluster.calls.size();
     cluster.down.clear();
-    cluster.racing.propose(new Request.DecideStep("w", "retry", "", false, 0, "", Request.DecideStep.OPEN_RUN));
+    cluster.racing.propose(
+        new Request.DecideStep("w", "retry", "", false, 0, "", Request.DecideStep.OPEN_RUN));
     for (int i = 0; i < 20 && cluster.calls.size() == calls; i++) {
       cluster.racing.commitOnce();
       cluster.racing.runAhead(1);

@@ -50,7 +50,7 @@ final class FailureDictionary {
 
   FailureDictionary() {
     texts.add("");
-numbers.put("", NONE);
+    numbers.put("", NONE);
   }
 
   /** Returns the normalized failure message of a result; empty if the result is not a failure. */

@@ -22,6 +22,7 @@ import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.request.RequestValues;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.DecodingErrors;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TransferScope;
@@ -278,6 +279,10 @@ final class Queries {
               .inEdition(info.rules().edition())
               .encode("the result of " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
+      if (!hasReadState && known instanceof PayloadException malformed) {
+        throw new PayloadException(
+            DecodingErrors.forSender(malformed, envelopes, argumentJson), malformed);
+      }
       Answer.Refused refused = Answer.Refused.of(known);
       boolean mayQuoteValues =
           hasReadState
@@ -298,7 +303,7 @@ final class Queries {
   }
 
   /**
-   * Encrypts an exception's message, unless the caller has shown that it has a key by encrypting
+   * Encrypts an exception's message, unless the caller presumably has a key because it encrypted
    * the argument. Clients up to release 0.7.0 do not decrypt refusals.
    */
   private String sealMessage(String message, byte[] argumentJson) {

@@ -26,6 +26,7 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.DecodingErrors;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.PropertyNames;
@@ -120,7 +121,12 @@ final class Commands {
             decrypt("the value of signal " + startRequest.signal(), startRequest.signalJson());
         Command.StartWithOptions command = startAgain(startRequest, json, existing);
         if (!startRequest.signal().isEmpty() && !startRequest.update()) {
-          checkSignalDecodable(runs, startRequest.workflowId(), startRequest.signal(), json);
+          checkSignalDecodable(
+              runs,
+              startRequest.workflowId(),
+              startRequest.signal(),
+              json,
+              startRequest.signalJson());
         }
         yield command;
       }
@@ -236,7 +242,7 @@ final class Commands {
     if (signal.update()) {
       checkUpdateDeclared(id, signal.name());
     } else {
-      checkSignalDecodable(runs, id, signal.name(), json);
+      checkSignalDecodable(runs, id, signal.name(), json, signal.json());
       validated =
           target != null
               && canDecodeSignal(
@@ -365,7 +371,7 @@ final class Commands {
    * awake on this node and handles or awaits the signal. A run ignores an unreadable signal that
    * passes this check, and records that in its journal.
    */
-  private void checkSignalDecodable(Runs runs, String id, String signal, byte[] json) {
+  private void checkSignalDecodable(Runs runs, String id, String signal, byte[] json, byte[] sent) {
     RunInfo info = reader.info(id);
     if (info == null || reader.status(info).ended()) {
       return;
@@ -387,7 +393,10 @@ final class Commands {
     } catch (PayloadException unreadable) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "workflow \"" + id + "\" was not sent the signal: " + unreadable.getMessage());
+          "workflow \""
+              + id
+              + "\" was not sent the signal: "
+              + DecodingErrors.forSender(unreadable, config.envelopes(), sent));
     }
   }
 
@@ -632,7 +641,13 @@ final class Commands {
               + max
               + " bytes");
     }
-    byte[] canonical = reencodeInput(type, inputJson);
+    byte[] canonical;
+    try {
+      canonical = reencodeInput(type, inputJson);
+    } catch (PayloadException malformed) {
+      throw RequestErrors.badRequest(
+          DecodingErrors.forSender(malformed, config.envelopes(), input));
+    }
     if (canonical.length > max) {
       // A short input can exceed the limit once its default values are written out.
       throw new LimitExceededException(
@@ -677,13 +692,8 @@ final class Commands {
 
   private byte[] reencodeInput(WorkflowType<?, ?> type, byte[] json) {
     String what = "the input for workflow type " + type.name();
-    try {
-      Object value = Payloads.ofRequests().decode(what, type.inputType(), json);
-      return Payloads.of(capabilities.format()).encode(what, type.inputType(), value);
-    } catch (PayloadException malformed) {
-      throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
-    }
+    Object value = Payloads.ofRequests().decode(what, type.inputType(), json);
+    return Payloads.of(capabilities.format()).encode(what, type.inputType(), value);
   }
 
   /**
@@ -931,7 +941,8 @@ final class Commands {
       var _ =
           Payloads.ofRequests().decode(what, type == null ? Object.class : type.inputType(), json);
     } catch (PayloadException malformed) {
-      throw RequestErrors.badRequest(String.valueOf(malformed.getMessage()));
+      throw RequestErrors.badRequest(
+          DecodingErrors.forSender(malformed, config.envelopes(), definition.input()));
     }
     boolean unchanged =
         storedSchedule != null

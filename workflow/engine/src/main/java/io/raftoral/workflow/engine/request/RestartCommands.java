@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.request;
 
-import io.raftoral.workflow.wire.Result;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
@@ -24,6 +23,7 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -79,8 +79,8 @@ final class RestartCommands {
     private final Reencryption reencryption;
     private long bytes;
 
-/** The successful steps of the whole source journal, including those that are not copied. */
-private long steps;
+    /** The successful steps of the whole source journal, including those that are not copied. */
+    private long steps;
 
     JournalCopy(Reencryption reencryption) {
       this.reencryption = reencryption;
@@ -182,14 +182,19 @@ private long steps;
             request.requestId(),
             request.run(),
             request.by(),
-            false), runs, (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
+            false),
+        runs,
+        (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
   }
 
-  Command restart(Request.Restart request, Runs runs) { return restart(request, runs, (keys, _) -> keys.newKeys());
+  Command restart(Request.Restart request, Runs runs) {
+    return restart(request, runs, (keys, _) -> keys.newKeys());
   }
 
   private Command restart(
-      Request.Restart request, Runs runs, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
+      Request.Restart request,
+      Runs runs,
+      BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
     try {
       return command(request, runs, chooseKeys);
     } catch (PayloadException codecOutage) {
@@ -200,7 +205,9 @@ private long steps;
   }
 
   private Command command(
-      Request.Restart request, Runs runs, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
+      Request.Restart request,
+      Runs runs,
+      BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
     String id = request.workflowId();
     long position = request.position();
     RunInfo source = reader.info(id);
@@ -241,11 +248,19 @@ private long steps;
     long signalCount =
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
     // Read before the journal, which the effect enters when it ends. Edition 1 restarts despite it.
-boolean hasEffectInFlight = source.rules().edition() >= 2 && !head.status().ended() && runs.activities(source.run(), Integer.MAX_VALUE).stream().anyMatch(activity -> activity.kind().equals("effect"));
-JournalCopy copy = copyJournal(source, position, request.dropsSignals());
-if (request.expectedSteps() != Request.Restart.ANY_STEPS && (hasEffectInFlight || copy.steps != request.expectedSteps())) {
-throw RequestErrors.badRequest("workflow \"" + id + "\" was not restarted: it has just taken a step, which would run again; check its history and try again");
-}
+    boolean hasEffectInFlight =
+        source.rules().edition() >= 2
+            && !head.status().ended()
+            && runs.activities(source.run(), Integer.MAX_VALUE).stream()
+                .anyMatch(activity -> activity.kind().equals("effect"));
+    JournalCopy copy = copyJournal(source, position, request.dropsSignals());
+    if (request.expectedSteps() != Request.Restart.ANY_STEPS
+        && (hasEffectInFlight || copy.steps != request.expectedSteps())) {
+      throw RequestErrors.badRequest(
+          "workflow \""
+              + id
+              + "\" was not restarted: it has just taken a step, which would run again; check its history and try again");
+    }
     if (!source.cooperative()
         && copy.forkedAt != JournalCopy.JOINED
         && !isHeldAt(source, head, position)) {
@@ -362,10 +377,12 @@ throw RequestErrors.badRequest("workflow \"" + id + "\" was not restarted: it ha
   }
 
   private static boolean isSuccessfulStep(Outcome outcome) {
-return outcome instanceof Outcome.EffectDone effect ? effect.result() instanceof Result.Value : outcome instanceof Outcome.ChildStarted || outcome instanceof Outcome.MessageSent;
-}
+    return outcome instanceof Outcome.EffectDone effect
+        ? effect.result() instanceof Result.Value
+        : outcome instanceof Outcome.ChildStarted || outcome instanceof Outcome.MessageSent;
+  }
 
-private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
+  private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
     JournalCopy copy =
         new JournalCopy(
             new Reencryption(
@@ -388,7 +405,7 @@ private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSign
       StateReader.JournalPage page = reader.journalPage(source, cursor, PAGE_SIZE);
       for (StateReader.JournalPage.BranchEntry branchEntry : page.entries()) {
         BranchPath branch = branchEntry.branch();
-copy.steps += isSuccessfulStep(branchEntry.entry().outcome()) ? 1 : 0;
+        copy.steps += isSuccessfulStep(branchEntry.entry().outcome()) ? 1 : 0;
         long mainPosition =
             branch.path().isEmpty()
                 ? branchEntry.entry().position()
