@@ -16,14 +16,11 @@ import tools.jackson.databind.module.SimpleAbstractTypeResolver;
 import tools.jackson.databind.module.SimpleModule;
 
 /**
- * Reads a set or hash map in the order of its JSON if its hash order may differ between replicas.
- * An enum, and any record that holds one, has another hash code in every JVM.
+ * Reads a set or hash map in the order of its JSON if its hash order may differ between replicas or builds.
+ * An enum has another hash code in every JVM, and a record's changes when it gains a component.
  */
 final class HashOrder extends SimpleAbstractTypeResolver {
   private static final long serialVersionUID = 1L;
-
-  /** Limits the recursion, because a record may contain itself. */
-  private static final int MAX_DEPTH = 6;
 
   static JacksonModule module() {
     SimpleModule module = new SimpleModule("raftoral-hash-order");
@@ -37,25 +34,19 @@ final class HashOrder extends SimpleAbstractTypeResolver {
     boolean isHashSet =
         type.hasRawClass(HashSet.class)
             || (type.hasRawClass(Set.class) && !type.getContentType().isEnumType());
-    if (isHashSet && !hasStableHash(type.getContentType(), 0)) {
+    if (isHashSet && !hasStableHash(type.getContentType())) {
       return config.getTypeFactory().constructSpecializedType(type, LinkedHashSet.class);
     }
-    return type.hasRawClass(HashMap.class) && !hasStableHash(type.getKeyType(), 0)
+    return type.hasRawClass(HashMap.class) && !hasStableHash(type.getKeyType())
         ? config.getTypeFactory().constructSpecializedType(type, LinkedHashMap.class)
         : null;
   }
 
-  private static boolean hasStableHash(JavaType type, int depth) {
-    if (type.isRecordType()) {
-      return depth < MAX_DEPTH
-          && BeanFields.of(type).state().stream()
-              .allMatch(field -> hasStableHash(field.getType(), depth + 1));
-    }
+  private static boolean hasStableHash(JavaType type) {
     if (type.hasContentType()) {
-      return type.hasRawClass(List.class) && hasStableHash(type.getContentType(), depth);
+      return type.hasRawClass(List.class) && hasStableHash(type.getContentType());
     }
-    return type.isPrimitive()
-        || type.isJavaLangObject()
+    return type.isJavaLangObject()
         || (!type.isEnumType()
             && !type.hasRawClass(Currency.class)
             && PlatformValues.contains(type.getRawClass().getName().replace('.', '/')));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.Payloads;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -68,6 +70,35 @@ class SetValuesTest {
     assertThat(shipped).isEqualTo(NAMES);
   }
 
+  record Item(String name) {}
+
+  record ItemWithNote(String name, @Nullable String note) {}
+
+  @Test
+  void aLoopOverADecodedSetSurvivesANewComponentOfItsElements() {
+    List<String> shipped = new ArrayList<>();
+    RacingCluster cluster = RacingCluster.running(shipping(new TypeRef<Set<Item>>() {}, Item::new, Item::name, shipped));
+    cluster.deployed.deploy(shipping(new TypeRef<Set<ItemWithNote>>() {}, name -> new ItemWithNote(name, null), ItemWithNote::name, shipped));
+    cluster.signal("go", "");
+
+    cluster.assertResult("done");
+    assertThat(shipped).containsExactlyInAnyOrderElementsOf(NAMES);
+  }
+
+  private static <T> WorkflowType<String, String> shipping(TypeRef<Set<T>> type, Function<String, T> create, Function<T, String> name, List<String> shipped) {
+    return Rules.EDITION_2.type(
+        (context, _) -> {
+          int count = 0;
+          for (T item : context.sideEffect("load", type, _ -> NAMES.stream().map(create).collect(Collectors.toSet())).call()) {
+            context.sideEffect("ship", Boolean.class, _ -> shipped.add(name.apply(item))).call();
+            if (++count == 4) {
+              context.receive("go", String.class);
+            }
+          }
+          return "done";
+        });
+  }
+
   sealed interface Booking {}
 
   record Slot(String name, DayOfWeek weekday) implements Booking {}
@@ -108,7 +139,6 @@ class SetValuesTest {
   @SuppressWarnings("NonApiType")
   record Stable(
       Set<String> names,
-      Set<Job> jobs,
       Set<DayOfWeek> days,
       LinkedHashSet<Job> queue,
       LinkedHashMap<String, Set<Slot>> rooms) {}
@@ -119,7 +149,6 @@ class SetValuesTest {
     Stable value =
         new Stable(
             Set.copyOf(NAMES),
-            new LinkedHashSet<>(jobs),
             Set.of(DayOfWeek.MONDAY),
             new LinkedHashSet<>(jobs),
             new LinkedHashMap<>(Map.of("hall", Set.of(new Slot("b", DayOfWeek.MONDAY)))));
