@@ -16,8 +16,9 @@ import tools.jackson.databind.module.SimpleAbstractTypeResolver;
 import tools.jackson.databind.module.SimpleModule;
 
 /**
- * Reads a set or hash map in the order of its JSON if its hash order may differ between replicas or builds.
- * An enum has another hash code in every JVM, and a record's changes when it gains a component.
+ * Reads a set or hash map in the order of its JSON if its hash order may differ between replicas or
+ * builds. An enum has another hash code in every JVM, and a record's changes when it gains a
+ * component.
  */
 final class HashOrder extends SimpleAbstractTypeResolver {
   private static final long serialVersionUID = 1L;

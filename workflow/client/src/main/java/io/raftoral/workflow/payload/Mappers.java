@@ -52,14 +52,14 @@ final class Mappers {
       lossless(new ImpliedAnnotations(false, false), ExceptionValues.module(false));
 
   /**
-   * From format 8 on, no integer is truncated, sets have one order, and more exceptions can be
-   * stored.
+   * From format 8 on, no number is rounded, sets have one order, and more exceptions can be stored.
    */
   static final JsonMapper EIGHTH =
       lossless(
           new ImpliedAnnotations(false, false),
           ExceptionValues.module(true),
           ExactIntegers.module(),
+          ExactDecimals.module(),
           HashOrder.module());
 
   /** For clients, whose values any release may read. */
@@ -67,7 +67,8 @@ final class Mappers {
       lossless(
           new ImpliedAnnotations(false, true),
           ExceptionValues.module(true),
-          ExactIntegers.module());
+          ExactIntegers.module(),
+          ExactDecimals.module());
 
   /** For the signals that runs before format 8 send. */
   static final JsonMapper SEVENTH_REQUESTS =

@@ -77,19 +77,34 @@ class SetValuesTest {
   @Test
   void aLoopOverADecodedSetSurvivesANewComponentOfItsElements() {
     List<String> shipped = new ArrayList<>();
-    RacingCluster cluster = RacingCluster.running(shipping(new TypeRef<Set<Item>>() {}, Item::new, Item::name, shipped));
-    cluster.deployed.deploy(shipping(new TypeRef<Set<ItemWithNote>>() {}, name -> new ItemWithNote(name, null), ItemWithNote::name, shipped));
+    RacingCluster cluster =
+        RacingCluster.running(
+            shipping(new TypeRef<Set<Item>>() {}, Item::new, Item::name, shipped));
+    cluster.deployed.deploy(
+        shipping(
+            new TypeRef<Set<ItemWithNote>>() {},
+            name -> new ItemWithNote(name, null),
+            ItemWithNote::name,
+            shipped));
     cluster.signal("go", "");
 
     cluster.assertResult("done");
     assertThat(shipped).containsExactlyInAnyOrderElementsOf(NAMES);
   }
 
-  private static <T> WorkflowType<String, String> shipping(TypeRef<Set<T>> type, Function<String, T> create, Function<T, String> name, List<String> shipped) {
+  private static <T> WorkflowType<String, String> shipping(
+      TypeRef<Set<T>> type,
+      Function<String, T> create,
+      Function<T, String> name,
+      List<String> shipped) {
     return Rules.EDITION_2.type(
         (context, _) -> {
           int count = 0;
-          for (T item : context.sideEffect("load", type, _ -> NAMES.stream().map(create).collect(Collectors.toSet())).call()) {
+          for (T item :
+              context
+                  .sideEffect(
+                      "load", type, _ -> NAMES.stream().map(create).collect(Collectors.toSet()))
+                  .call()) {
             context.sideEffect("ship", Boolean.class, _ -> shipped.add(name.apply(item))).call();
             if (++count == 4) {
               context.receive("go", String.class);
