@@ -824,6 +824,32 @@ task('An expanded value is not outdated by a change of equal length', async page
   assert.equal((await page.locator('.variables pre').textContent())?.slice(-2), '2"');
 });
 
+task(
+  'The wheel zooms a timeline while Control is pressed',
+  async page => {
+    await page.getByRole('listbox', { name: /^Timeline/ }).dispatchEvent('wheel', { ctrlKey: true, deltaY: -100 });
+    assert.ok(await page.getByRole('button', { name: 'Zoom out' }).isEnabled());
+  },
+  '#/run/order-41',
+);
+
+task('Selecting all runs of a frozen list selects no hidden run', async page => {
+  const { runs } = (await (await page.request.get(double.url + 'api/v1/runs')).json()) as { runs: object[] };
+  const listed = [{ ...runs[0], workflow: 'order-41', run: 1, endedAt: null, successor: null }];
+  await override(page, /v1\/runs\?/, () => ({ runs: listed }));
+  await page.goto(double.url + '#/runs');
+  // Synthetic events keep the pointer over the list while a dialog, whose closing reloads it, is open.
+  await page.mouse.move(0, 0);
+  await page.getByLabel('Select order-41').focus();
+  await page.getByRole('region', { name: 'Runs', exact: true }).dispatchEvent('pointerenter');
+  await page.getByLabel('Terminate order-41').dispatchEvent('click');
+  listed.unshift({ ...listed[0]!, workflow: 'unseen', run: 2 });
+  await page.getByRole('button', { name: 'Dismiss' }).dispatchEvent('click');
+  await sees(page, '1 change in the list');
+  await page.getByLabel('Select all on this page').dispatchEvent('click');
+  assert.equal(await page.locator('.batch-bar strong').textContent(), '1 selected');
+});
+
 task('A group is selected by a value of its own type', async page => {
   const { runs } = (await (await page.request.get(double.url + 'api/v1/runs')).json()) as { runs: object[] };
   for (const value of [42, '42', true]) {

@@ -159,9 +159,11 @@ const MAX_VALUE_COLUMNS = 5;
 function RunTable({ runs, filter, chosen, total, onChoose, onSort, onValue, onOpen }: TableProps): JSX.Element {
   const names = [...new Set(runs.flatMap(run => Object.keys(run.values ?? {})))].slice(0, MAX_VALUE_COLUMNS);
   const all = chosen === 'matching';
-  const newest = new Map(runs.filter(isNewest).map(run => [run.workflow, run.run]));
-  const whole = all || (newest.size > 0 && [...newest.keys()].every(id => chosen.has(id)));
   const held = useFrozenOrder(runs, JSON.stringify(filter));
+  // A frozen list hides new matches, and still shows runs that no longer match. Selecting all includes neither.
+  const shown = new Set(held.runs);
+  const newest = new Map(runs.filter(run => isNewest(run) && shown.has(run)).map(run => [run.workflow, run.run]));
+  const whole = all || (newest.size > 0 && [...newest.keys()].every(id => chosen.has(id)));
   const toggle = (run: Run): void => {
     const changed = new Map(all ? newest : chosen);
     if (!changed.delete(run.workflow)) {

@@ -72,7 +72,7 @@ export function Lines({ rows, axis, origin, ownerChanges, chosen, onChoose, onZo
     // The wheel scrolls. Ctrl+wheel or a pinch zooms around the pointer.
     if (event.ctrlKey || event.metaKey) {
       event.preventDefault();
-      const track = (event.currentTarget as HTMLElement).querySelector('.ticks')!.getBoundingClientRect();
+      const track = scroller.current!.parentElement!.querySelector('.ticks')!.getBoundingClientRect();
       onZoomBy(event.deltaY > 0 ? 1.3 : 1 / 1.3, Math.min(1, Math.max(0, (event.clientX - track.left) / track.width)));
     }
   };
