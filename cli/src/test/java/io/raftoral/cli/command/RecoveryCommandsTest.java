@@ -13,6 +13,7 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
@@ -57,6 +58,24 @@ class RecoveryCommandsTest {
       WorkflowType.of("parallel", 1, String.class, String.class, this::fork)
           .withScheduling(Scheduling.THREADS);
 
+  private final WorkflowType<String, String> order =
+      WorkflowType.of("order", 1, String.class, String.class, this::order).withEdition(2);
+
+  private String order(WorkflowContext context, String id) {
+    var state = context.replicated("state", String.class, "");
+    state.set("waiting");
+    try {
+      context.receive("ship", String.class);
+      context.sleep(Duration.ofMillis(1));
+      book(context, id + " shipped");
+    } catch (WorkflowCancelledException _) {
+      state.set("cancelled");
+      return context.shielded(
+          () -> book(context, id + " refunded" + context.receive("refund", String.class)));
+    }
+    return "";
+  }
+
   private String fork(WorkflowContext context, String id) {
     Callable<String> done = () -> book(context, id + " kept");
     Callable<String> waiting = () -> book(context, id + " " + context.receive("go", String.class));
@@ -96,6 +115,7 @@ class RecoveryCommandsTest {
         .register(ECHO)
         .register(CHARGE)
         .register(parallel)
+        .register(order)
         .start();
   }
 
@@ -284,6 +304,51 @@ class RecoveryCommandsTest {
       }
       assertThat(ledger)
           .containsExactlyInAnyOrder("all lost", "limited lost", "race lost", "nested lost");
+    }
+  }
+
+  @Test
+  void resolvingARunKeepsItsCancellation() {
+    List<String> ids = List.of("control", "observed", "redo", "skip", "twice", "rewound");
+    Duration patience = Duration.ofMinutes(1);
+    try (RaftoralNode node = start("old")) {
+      for (String id : ids) {
+        var run = node.client().start(order, id, id);
+        run.awaitValue("state", String.class, "waiting"::equals, patience);
+        if (id.equals("observed")) {
+          node.client().cancel(id, "unwanted", "cancel");
+          run.awaitValue("state", String.class, "cancelled"::equals, patience);
+        }
+      }
+      node.client().backup(directory.resolve("backup"), false);
+    }
+    assertThat(restore("held", "--hold").exitCode()).isZero();
+    try (RaftoralNode node = start("held")) {
+      RaftoralClient client = node.client();
+      client.recovery().resumeExcept(ids);
+      for (String id : ids) {
+        if (!id.equals("control")) {
+          client.cancel(id, "unwanted", "cancel");
+        }
+        List.of("ship", "refund", "note").forEach(name -> client.signal(id, name, name, "\"\""));
+      }
+      // An interrupted command has restarted this run already.
+      client.restart("twice", client.describe("twice").summary().checkpoints());
+      client.restart("rewound", 0);
+      for (String id : ids) {
+        assertThat(
+                recovery(node, "resolve", id.equals("skip") ? "--skip=note" : "--redo", id).out())
+            .contains("resumed with new operation keys");
+        await().atMost(patience).until(() -> client.describe(id).summary().status().ended());
+      }
+      assertThat(ledger)
+          .containsExactly(
+              "control shipped",
+              "observed refunded",
+              "redo refunded",
+              "skip refunded",
+              "twice refunded",
+              "rewound shipped");
     }
   }
 

@@ -217,6 +217,9 @@ public enum FormatFeature {
   /** An outbox start is deduplicated by the ID in its {@link RequestIdHeader}. */
   OUTBOX_REQUEST_IDS(Format.EIGHTH),
 
+  /** A held run that is restarted at the end of its journal stays cancelled. */
+  HELD_CANCELLATIONS(Format.EIGHTH),
+
   /** Triggers are deduplicated by request ID, and a backfill is buffered completely or refused. */
   EXACT_BACKFILLS(Format.EIGHTH);
 

@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
@@ -346,6 +347,7 @@ final class Starts {
 
   private void restart(Command.Restart r, RunInfo source, @Nullable OpenRun open) {
     boolean wasDispatched = open != null && !writer.isQueued(open);
+    RunHead.Requests heldRequests = open != null && continuesHeldRun(r, open) ? open.asks() : null;
     if (open != null) {
       // End it like a continue-as-new: callers keep waiting for the result, and its children keep
       // running.
@@ -391,6 +393,10 @@ final class Starts {
     for (Command.Restart.BranchPrefix prefix : r.prefixes()) {
       copyJournalPrefix(run, prefix);
     }
+    if (heldRequests != null) {
+      // The cancellation has already reached the children.
+      run.asks(run.asks().withCancellationOf(heldRequests));
+    }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
     r.keys()
@@ -408,6 +414,14 @@ final class Starts {
       // journal is not empty.
       writer.events.add(new Applied.Woken(run.info, run.head(), true));
     }
+  }
+
+  /** Whether the restart only gives a held run new operation keys, and revokes no decision. */
+  private boolean continuesHeldRun(Command.Restart r, OpenRun source) {
+    return FormatFeature.HELD_CANCELLATIONS.isIn(writer.meta.format())
+        && writer.isHeld(writer.recovery, r.workflowId())
+        && r.prefixes().stream().mapToLong(prefix -> prefix.outcomes().size()).sum()
+            == source.checkpoints();
   }
 
   private static String kindOf(Command.Restart r) {

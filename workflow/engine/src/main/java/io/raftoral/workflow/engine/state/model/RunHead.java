@@ -118,6 +118,21 @@ public record RunHead(
               signals, pending, reason, cancelObserved, timedOut, childrenCancelledMs, atMs, steps);
     }
 
+    /** Copies another run's cancellation, unless that run's own timeout requested it. */
+    public Requests withCancellationOf(Requests source) {
+      return source.timedOut && Outcome.Ended.TIMEOUT_REASON.equals(source.cancelReason)
+          ? this
+          : new Requests(
+              signals,
+              pending,
+              source.cancelReason,
+              source.cancelObserved,
+              timedOut,
+              source.childrenCancelledMs,
+              source.cancelledMs,
+              steps);
+    }
+
     /** When the limited time to compensate starts. After an outage, that is past the deadline. */
     public long compensationStartMs(long deadlineMs) {
       return Math.max(deadlineMs, cancelledMs);
