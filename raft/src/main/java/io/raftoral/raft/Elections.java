@@ -361,8 +361,10 @@ final class Elections {
     if (!core.config().checkQuorum()) {
       return false;
     }
+    // The election timer is no measure of contact: it also restarts if this node may not campaign.
+    boolean recentContact = core.ticks() - leaderContactTick < core.config().electionTicks();
     boolean leaderIsAlive =
-        core.leader() != Message.NOBODY && elapsed < core.config().electionTicks();
+        core.leader() == core.id() || core.leader() != Message.NOBODY && recentContact;
     return leaderIsAlive || isBoundByLease();
   }
 
@@ -443,8 +445,7 @@ final class Elections {
       core.becomeFollower(core.term(), Message.NOBODY);
       elapsed = timeoutTicks();
     }
-    // Do not reset the timer: that could bind this node to the old leader again, and it would
-    // refuse to vote.
+    // Do not reset the timer: this node must campaign soon if the candidate fails.
     yieldUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.message.Message;
+import io.raftoral.raft.membership.ConfChange;
 import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
@@ -119,6 +120,28 @@ class InterruptedElectionTest {
     assertThat(log.hardState().amnesic()).isFalse();
     assertThat(log.hardState().founding())
         .isEqualTo(leader.disk.image(TestCluster.GROUP).hardState().founding());
+  }
+
+  /** A follower cannot campaign before it has applied a membership change, but must still vote. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void followerWithAnApplyBacklogDoesNotDelayFailover(boolean backlogChangesMembership) {
+    Random random = new Random(1);
+    TestCluster cluster = new TestCluster(4, 3);
+    cluster.groups =
+        config -> GroupConfig.defaults(config.raft().node(), config.bootstrapVoters(), random);
+    Node leader = cluster.start().elect(1);
+    cluster.node(2).applyStalled = true;
+    leader.propose("one");
+    if (backlogChangesMembership) {
+      leader.change(ConfChange.simple(ConfChange.Kind.ADD_LEARNER, 4));
+    }
+    cluster.ticks(10);
+
+    leader.crash();
+    cluster.ticks(60); // The election timeout is 50 ticks.
+
+    assertThat(cluster.leader()).isSameAs(cluster.node(backlogChangesMembership ? 3 : 2));
   }
 
   @Test
