@@ -95,14 +95,18 @@ final class SnapshotReceiver {
   }
 
   /**
-   * Returns whether the core would accept this snapshot. If not, it can respond without the data.
+   * Returns whether the core might accept this snapshot. If not, it can respond without the data.
    */
   static boolean isWorthFetching(Message.InstallSnapshot install, Status status, LogStorage log) {
     SnapshotMetadata metadata = install.snapshot().metadata();
+    // The core may have overwritten stored entries, in a write that has not completed.
+    boolean mayBeOverwritten =
+        status.lastIndex() < log.lastIndex() || status.lastTerm() != log.term(log.lastIndex());
     return install.from() != install.to()
         && install.term() >= status.term()
         && metadata.index() > status.commit()
-        && (metadata.index() > log.lastIndex()
+        && (mayBeOverwritten
+            || metadata.index() > log.lastIndex()
             || metadata.index() < log.firstIndex()
             || log.term(metadata.index()) != metadata.term());
   }

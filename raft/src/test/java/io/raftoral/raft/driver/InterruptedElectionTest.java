@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.driver.TestCluster.Node;
-import io.raftoral.raft.message.Message;
 import io.raftoral.raft.membership.ConfChange;
+import io.raftoral.raft.message.Message;
 import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;

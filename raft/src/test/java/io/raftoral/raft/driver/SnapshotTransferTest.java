@@ -3,7 +3,10 @@ package io.raftoral.raft.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.driver.TestCluster.Node;
+import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.Message;
+import io.raftoral.raft.message.Snapshot;
+import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +66,32 @@ class SnapshotTransferTest {
     assertThat(cluster.sent)
         .filteredOn(Message.InstallSnapshot.class::isInstance)
         .allMatch(message -> ((Message.InstallSnapshot) message).snapshot().data().length == 0);
+  }
+
+  /** As in figure 8 of the Raft paper, a third leader commits an entry that the second lacked. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fetchesASnapshotOfAnEntryThatItHasOverwritten(boolean overwriteIsDurable) {
+    TestCluster five = new TestCluster(5);
+    five.start().elect(1);
+    Node follower = five.node(3);
+    follower.isolated = true;
+    for (long term = 1; term <= 2; term++) {
+      List<Entry> entries = List.of(Entry.Normal.blank(term, 2));
+      follower
+          .driver()
+          .received(TestCluster.GROUP, new Message.AppendRequest(term, 3, term, 1, 1, 1, entries));
+      five.settle();
+      follower.disk.stalled = !overwriteIsDurable;
+    }
+    Snapshot snapshot =
+        new Snapshot(new SnapshotMetadata(2, 1, follower.status().confState()), new byte[0]);
+
+    follower.driver().received(TestCluster.GROUP, new Message.InstallSnapshot(1, 3, 3, snapshot));
+    five.settle();
+
+    assertThat(follower.failure).isNull();
+    assertThat(five.sent).contains(new Message.SnapshotRequest(3, 1, 2, 1, new byte[0]));
   }
 
   @Test
