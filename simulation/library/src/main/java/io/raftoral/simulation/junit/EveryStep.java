@@ -42,8 +42,6 @@ public final class EveryStep<I, O extends @Nullable Object> {
   /** A run that takes no step for this long in Raft time has no timer, and needs a request. */
   private static final Duration STALL_TIME = Duration.ofMinutes(1);
 
-  private static final Duration LEASE_RENEWAL_TIME = Duration.ofMillis(100);
-
   private final VirtualCluster cluster;
   private final WorkflowType<I, O> type;
   private final String id;
@@ -257,9 +255,15 @@ public final class EveryStep<I, O extends @Nullable Object> {
                 + ", "
                 + moment.description();
         if (updateSteps.contains(step)) {
-          survivesDuringUpdate(step, disaster, moment, when + ", during an update", baseline);
+          Session updating = open(disaster);
+          updating.renewLeasesBefore(step, first);
+          survivesDuringUpdate(
+              updating, step, disaster, moment, when + ", during an update", baseline);
         }
         Session session = open(disaster);
+        if (moment != Moment.COMMITTED) {
+          session.renewLeasesBefore(step, first);
+        }
         RunDescription run;
         try {
           run = replay(session, step, disaster, moment);
@@ -280,8 +284,12 @@ public final class EveryStep<I, O extends @Nullable Object> {
 
   /** Injects the fault while an update blocks its sender, where {@link #replay} waits for both. */
   private void survivesDuringUpdate(
-      int step, Disaster disaster, Moment moment, String when, RunDescription baseline) {
-    Session session = open(disaster);
+      Session session,
+      int step,
+      Disaster disaster,
+      Moment moment,
+      String when,
+      RunDescription baseline) {
     DisasterInjector injector = new DisasterInjector(session);
     injector.prepare(disaster);
     session.observeUpdates(
@@ -298,16 +306,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
           }
         });
     try {
-      LaterRequests.Playback playback =
-          laterRequests.begin(
-              session,
-              sent -> {
-                // Skipped time ends the lease, without which an isolated owner runs no side effect.
-                session.runFor(LEASE_RENEWAL_TIME, () -> false);
-                send(sent);
-              });
-      var _ = start(session);
-      finish(session, playback);
+      finish(session, start(session));
     } catch (AssertionError | RaftoralException runFailure) {
       throw failureOf(when, runFailure);
     }

@@ -92,6 +92,9 @@ final class Session {
   /** After this long without a quorum, all leases have expired, and no timer can have an effect. */
   private static final long OUTAGE_BEFORE_SKIP_NANOS = 60_000_000_000L;
 
+  /** Long enough for the leader and all owners to renew their leases. */
+  private static final long LEASE_RENEWAL_MS = 300;
+
   /** The time allowed for shadows to catch up, including an election. */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(3);
 
@@ -119,12 +122,14 @@ final class Session {
   private final Envelopes envelopes;
   private final Marks marks = new Marks();
   private final Map<Integer, List<Step>> steps = new TreeMap<>();
+  private final List<Long> stepTimesMs = new ArrayList<>();
   private final EffectCrashes effectCrashes = new EffectCrashes();
   private final Callers callers = new Callers();
   private @Nullable EffectArguments effectArguments;
   private Runnable updateObserver = () -> {};
   private boolean applyMayStall = true;
   private long lastQuorumNanos;
+  private long leasesNeededAtMs;
 
   private final Setup setup;
   private final UserErrors userErrors;
@@ -305,6 +310,14 @@ final class Session {
     return steps.getOrDefault(node, List.of());
   }
 
+  /**
+   * Skips no time shortly before a step, counted from 1, of an identical earlier session. A skip
+   * ends all leases, and an owner that is isolated without one executes no side effect.
+   */
+  void renewLeasesBefore(int step, Session earlier) {
+    leasesNeededAtMs = earlier.stepTimesMs.get(step - 1);
+  }
+
   /** Keeps other owners from taking several steps while the leader, which counts them, stalls. */
   void keepLeaderUpToDate() {
     if (setup.everyNode) {
@@ -468,6 +481,9 @@ final class Session {
 
   /** Skips idle time up to {@code untilMs} at most, and runs one event. */
   private void step(long untilMs) {
+    if (nowMs() < leasesNeededAtMs) {
+      untilMs = Math.min(untilMs, leasesNeededAtMs - LEASE_RENEWAL_MS);
+    }
     boolean isOutage =
         world.nowNanos() - lastQuorumNanos > OUTAGE_BEFORE_SKIP_NANOS && !control.hasQuorum();
     if (isOutage || control.isIdle()) {
@@ -734,6 +750,9 @@ final class Session {
         @Override
         public void checkpointApplied(String name, String workflowId, long position, long term) {
           steps.computeIfAbsent(node, any -> new ArrayList<>()).add(new Step(workflowId, position));
+          if (steps(node).size() > stepTimesMs.size()) {
+            stepTimesMs.add(nowMs());
+          }
           listener.checkpointApplied(name, workflowId, position, term);
         }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Update;
@@ -15,9 +16,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -85,6 +88,7 @@ class FaultCoverageTest {
   @EnumSource(
       value = Disaster.class,
       names = {"LEADER_CRASH", "COLD_RESTART"})
+  @Tag("long")
   void anUpdateHandlerMayReadTheClock(Disaster disaster) {
     cluster
         .everyStepOf(Plan::run, "p", 0)
@@ -95,12 +99,52 @@ class FaultCoverageTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 4, 5})
+  @Tag("long")
   void aFollowerTakesOverFromASnapshot(int nodes) {
     try (VirtualCluster own = builder(nodes).open()) {
       own.everyStepOf(Plan::run, "p", 1)
           .withRequests(client -> upgrade(client, false))
           .withCheck(_ -> assertThat(Set.copyOf(charges)).hasSize(2))
           .survives(Disaster.SNAPSHOT_CATCH_UP);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"sleep, false", "sleep, true", "signal, false", "call, false"})
+  void aDoubleChargeAfterALongWaitIsFound(String wait, boolean everyNode) {
+    Duration time = Duration.ofMinutes(1);
+    var type =
+        WorkflowType.of(
+                "late",
+                1,
+                String.class,
+                Boolean.class,
+                (context, _) -> {
+                  switch (wait) {
+                    case "sleep" -> context.sleep(time);
+                    case "signal" -> context.receive("go", String.class);
+                    default ->
+                        context
+                            .sideEffect(
+                                "slow",
+                                String.class,
+                                _ -> SimulatedCall.taking(time).call(() -> ""))
+                            .call();
+                  }
+                  return context.sideEffect("charge", Boolean.class, _ -> charges.add("")).call();
+                })
+            .withEdition(2);
+    try (VirtualCluster own =
+        builder(3).register(type).owners(everyNode ? Owners.EVERY_NODE : Owners.LEADER).open()) {
+      var steps =
+          own.everyStepOf(type, "p", "")
+              .withCheck(_ -> assertThat(charges).as("the ledger").hasSize(1));
+      var test =
+          wait.equals("signal")
+              ? steps.withRequestsAfter(time, client -> client.handle("p").signal("go", ""))
+              : steps;
+      assertThatThrownBy(() -> test.survives(Disaster.LEADER_CRASH))
+          .hasMessageContaining("the ledger");
     }
   }
 
@@ -116,6 +160,7 @@ class FaultCoverageTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void aLongOutageIsSkipped(boolean losesQuorum) {
     var run = cluster.start(Plan::run, "p", 1);
     cluster.advance(Duration.ofMinutes(1));
@@ -133,6 +178,7 @@ class FaultCoverageTest {
   }
 
   @Test
+  @Tag("long")
   void everyStepOfAFollowerIsRepeatedWithASeedThatStallsTheLeader() {
     Set<Integer> repeated = new HashSet<>();
     try (VirtualCluster own = builder(3).seed(7).owners(Owners.EVERY_NODE).open()) {
