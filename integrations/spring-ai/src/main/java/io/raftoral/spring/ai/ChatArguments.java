@@ -40,6 +40,7 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
               + ", which would call its provider on every node: inject"
               + " a ChatClient.Builder, ChatClient, ChatModel or ChatMemory, with a @Qualifier if there are several");
     }
-    return argument;
+    // Constructors change their builder, and an application's own builder bean may be a singleton.
+    return bean instanceof ChatClient.Builder builder ? durable.clients(builder.clone()) : argument;
   }
 }

@@ -1,5 +1,7 @@
 package io.raftoral.spring.boot;
 
+import java.util.function.Supplier;
+import org.springframework.util.ClassUtils;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.PerRun;
 import java.lang.reflect.AnnotatedElement;
@@ -22,7 +24,7 @@ import org.springframework.core.annotation.MergedAnnotations;
 /**
  * Resolves the constructor arguments of workflow classes by Spring's injection rules. Raftoral
  * creates one workflow object per run and replica. All share the same arguments, except for
- * prototype beans.
+ * prototype beans and those that a customizer replaces with a {@link PerRun}.
  */
 final class ConstructorArguments {
   private static final Set<String> INJECTION_ANNOTATIONS =
@@ -68,35 +70,31 @@ final class ConstructorArguments {
               && names.stream()
                   .allMatch(each -> beans.containsBean(each) && beans.isPrototype(each));
       Class<?> type = constructor.getParameterTypes()[i];
-      arguments[i] =
-          isPrototype
-              ? perRunInstance(workflow, parameter, type)
-              : customize(workflow, type, dependency);
+      arguments[i] = isPrototype
+        ? perRun(type, () -> customize(workflow, type, Objects.requireNonNull(beans.resolveDependency(parameter, workflow.getName()))))
+        : customize(workflow, type, dependency);
     }
     return arguments;
   }
 
-  private <T> PerRun<T> perRunInstance(
-      Class<?> workflow, DependencyDescriptor parameter, Class<T> type) {
-    return new PerRun<>(
-        type,
-        () ->
-            type.cast(
-                customize(
-                    workflow,
-                    type,
-                    Objects.requireNonNull(
-                        beans.resolveDependency(parameter, workflow.getName())))));
+  private static <T> PerRun<T> perRun(Class<T> type, Supplier<?> source) {
+    return new PerRun<>(type, () -> {
+      Object argument = source.get();
+      return type.cast(argument instanceof PerRun<?> nested ? nested.supplier().get() : argument);
+    });
   }
 
-  /** Applies the argument customizers. */
+  /** Applies the argument customizers. Those after a {@link PerRun} see each of its objects. */
   private Object customize(Class<?> workflow, Class<?> parameter, Object bean) {
+    Class<?> boxed = ClassUtils.resolvePrimitiveIfNecessary(parameter);
     Object argument = bean;
     for (WorkflowArgumentCustomizer each :
         beans.getBeanProvider(WorkflowArgumentCustomizer.class).orderedStream().toList()) {
-      argument = each.customize(workflow, parameter, argument);
+      argument = argument instanceof PerRun<?> source
+        ? perRun(boxed, () -> each.customize(workflow, parameter, source.supplier().get()))
+        : each.customize(workflow, parameter, argument);
     }
-    return argument;
+    return argument instanceof PerRun<?> source ? perRun(boxed, source.supplier()) : argument;
   }
 
   private static Constructor<?> constructor(Class<?> workflow) {
