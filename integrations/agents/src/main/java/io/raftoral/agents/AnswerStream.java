@@ -1,5 +1,6 @@
 package io.raftoral.agents;
 
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;
@@ -117,11 +118,19 @@ public final class AnswerStream {
     RunDescription newest;
     try {
       newest = client.describe(id);
-      if (run != newest.summary().run()) {
-        if (run != 0 && !emitRecordedResponses(client.describe(id, run))) {
-          return;
+      while (run != newest.summary().run()) {
+        long next = newest.summary().run();
+        if (run != 0) {
+          RunDescription previous = client.describe(id, run);
+          if (!emitRecordedResponses(previous)) {
+            return;
+          }
+          long successor = previous.summary().successor();
+          if (previous.summary().status() == RunStatus.CONTINUED_AS_NEW && successor > run) {
+            next = Math.min(next, successor);
+          }
         }
-        run = newest.summary().run();
+        run = next;
         lastPosition = 0;
         pageToken = run + ".";
         handlerBranches.clear();
