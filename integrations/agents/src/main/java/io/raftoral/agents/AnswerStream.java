@@ -1,12 +1,12 @@
 package io.raftoral.agents;
 
-import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;

@@ -161,11 +161,18 @@ class AnswerStreamTest {
 
   @Test
   void aSlowSubscriberReceivesTheAnswersOfEveryContinuation() {
-    WorkflowType<Integer, Integer> type = WorkflowType.<Integer, Integer>of("talk", 1, Integer.class, Integer.class, (context, turn) -> {
-      var _ = CALLS.ask(List.of(), () -> answer("answer " + turn));
-      context.sleep(Duration.ofHours(1));
-      return turn == 4 ? turn : context.continueAsNew(turn + 1);
-    }).withEdition(2);
+    WorkflowType<Integer, Integer> type =
+        WorkflowType.<Integer, Integer>of(
+                "talk",
+                1,
+                Integer.class,
+                Integer.class,
+                (context, turn) -> {
+                  var _ = CALLS.ask(List.of(), () -> answer("answer " + turn));
+                  context.sleep(Duration.ofHours(1));
+                  return turn == 4 ? turn : context.continueAsNew(turn + 1);
+                })
+            .withEdition(2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "a", 1);
       cluster.advance(Duration.ofMinutes(1));
@@ -174,7 +181,10 @@ class AnswerStreamTest {
 
       assertThat(run.result()).isEqualTo(4);
 
-      assertThat(parts).toIterable().map(AnswerPart::text).containsExactly("", "answer 2", "", "answer 3", "", "answer 4", "");
+      assertThat(parts)
+          .toIterable()
+          .map(AnswerPart::text)
+          .containsExactly("", "answer 2", "", "answer 3", "", "answer 4", "");
     }
   }
 }

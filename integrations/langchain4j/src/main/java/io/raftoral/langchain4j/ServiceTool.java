@@ -10,6 +10,7 @@ import dev.langchain4j.invocation.InvocationContext;
 import dev.langchain4j.service.tool.ToolExecutionResult;
 import dev.langchain4j.service.tool.ToolExecutor;
 import io.raftoral.agents.LargeMedia;
+import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.StoredText;
 import io.raftoral.agents.ToolCalls;
@@ -89,8 +90,8 @@ final class ServiceTool implements ToolExecutor {
     }
     try {
       return executeInWorkflow(request, context);
-    } catch (OutcomeUnknownException | ToolExecutionException failed) {
-      UnknownOutcomes.remember(failed);
+    } catch (OutcomeUnknownException | MediaException | ToolExecutionException failed) {
+      UnknownOutcomes.remember(request, failed);
       throw failed;
     }
   }

@@ -1,10 +1,12 @@
 package io.raftoral.langchain4j;
 
+import dev.langchain4j.agent.tool.ToolExecutionRequest;
 import dev.langchain4j.data.message.AiMessage;
 import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.data.message.ToolExecutionResultMessage;
 import dev.langchain4j.data.message.UserMessage;
 import dev.langchain4j.model.chat.request.ChatRequest;
+import io.raftoral.agents.MediaException;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
@@ -12,9 +14,11 @@ import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.WeakHashMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Keeps a model from repeating an at-most-once tool. Agents that {@link DurableServices#builder}
@@ -23,39 +27,53 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 @AllowNondeterminism(reason = "a run sees only its own recorded failures", callees = true)
 final class UnknownOutcomes {
-  /** The exceptions of each run by message. A replay has a new context, and finds them again. */
-  private static final Map<WorkflowContext, Map<String, OutcomeUnknownException>> RUNS =
+  /** The failures of each run. A replay has a new context, and finds them again. */
+  private static final Map<WorkflowContext, List<Failure>> RUNS =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  private UnknownOutcomes() {}
-
-  /** Remembers a tool's failure if its outcome is unknown. */
-  static void remember(RuntimeException failed) {
-    Throwable shown = failed.getCause() == null ? failed : failed.getCause();
-    if ((failed instanceof OutcomeUnknownException ? failed : shown)
-            instanceof OutcomeUnknownException unknown
-        && Workflow.context() instanceof RunOfFormat run
-        && run.has(RunFeature.REJECTED_TOOL_REPETITIONS)) {
-      RUNS.computeIfAbsent(run, any -> new ConcurrentHashMap<>())
-          .put(String.valueOf(shown.getMessage()), unknown);
+  private record Failure(ToolExecutionRequest call, String textForModel, RuntimeException thrown) {
+    /** After a result that was too large, the model may ask for a smaller one. */
+    boolean isRepeatedBy(ToolExecutionRequest next) {
+      return next.name().equals(call.name())
+          && (thrown instanceof OutcomeUnknownException
+              || Objects.equals(next.arguments(), call.arguments()));
     }
   }
 
-  /**
-   * Throws if the model requests a tool that had an unknown outcome since the user's last message.
-   */
+  private UnknownOutcomes() {}
+
+  /** Remembers a tool's failure if its outcome is unknown or was too large to record. */
+  static void remember(ToolExecutionRequest call, RuntimeException failed) {
+    Throwable shown = failed.getCause() == null ? failed : failed.getCause();
+    try {
+      for (Throwable each : List.of(failed, shown)) {
+        MediaException.throwIfCauseOf(each);
+        if (each instanceof OutcomeUnknownException unknown) {
+          throw unknown;
+        }
+      }
+    } catch (MediaException | OutcomeUnknownException lost) {
+      if (Workflow.context() instanceof RunOfFormat run
+          && run.has(RunFeature.REJECTED_TOOL_REPETITIONS)) {
+        RUNS.computeIfAbsent(run, any -> new CopyOnWriteArrayList<>())
+            .add(new Failure(call, String.valueOf(shown.getMessage()), lost));
+      }
+    }
+  }
+
+  /** Throws if the model repeats a call that has failed like that since the user's last message. */
   static void rejectRepetition(ChatRequest request, AiMessage response) {
-    Map<String, OutcomeUnknownException> failures = RUNS.get(Workflow.context());
+    List<Failure> failures = RUNS.get(Workflow.context());
     for (ChatMessage message : request.messages().reversed()) {
       if (failures == null || message instanceof UserMessage) {
         return;
       }
       if (message instanceof ToolExecutionResultMessage result && result.hasSingleText()) {
-        OutcomeUnknownException unknown = failures.get(result.text());
-        if (unknown != null
-            && response.toolExecutionRequests().stream()
-                .anyMatch(call -> call.name().equals(result.toolName()))) {
-          throw unknown;
+        for (Failure failure : failures) {
+          if (failure.textForModel().equals(result.text())
+              && response.toolExecutionRequests().stream().anyMatch(failure::isRepeatedBy)) {
+            throw failure.thrown();
+          }
         }
       }
     }

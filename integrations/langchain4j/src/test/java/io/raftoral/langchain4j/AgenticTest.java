@@ -53,11 +53,12 @@ class AgenticTest {
   /** A tool class that does not depend on Raftoral. */
   static class Library {
     final AtomicInteger searches = new AtomicInteger();
+    volatile int repetitions = 1;
 
     @Tool("Finds books")
     String search(String topic) {
       searches.incrementAndGet();
-      return "a book about " + topic;
+      return "a book about " + (topic.equals("tea") ? topic.repeat(repetitions) : topic);
     }
   }
 
@@ -143,6 +144,7 @@ class AgenticTest {
   }
 
   private volatile boolean retriesFailedTools;
+  private volatile String retriedTopic = "tea";
   private final ScriptedProvider provider =
       ScriptedProvider.start(
           0,
@@ -150,7 +152,9 @@ class AgenticTest {
             String asked = request.lastMessage();
             ScriptedReply researchReply =
                 asked.startsWith("research") || (retriesFailedTools && !asked.startsWith("a book"))
-                    ? tool("search", "{\"topic\": \"tea\"}")
+                    ? tool(
+                        "search",
+                        "{\"topic\": \"" + (request.turn() == 0 ? "tea" : retriedTopic) + "\"}")
                     : text("tea is old");
             return asked.startsWith("write") ? text("Once upon a time") : researchReply;
           });
@@ -202,6 +206,27 @@ class AgenticTest {
 
     assertThat(library.searches).hasValue(1);
     assertThat(failure).hasStackTraceContaining(OutcomeUnknownException.class.getName());
+  }
+
+  @Test
+  void theModelCannotRepeatAToolWhoseResultWasTooLarge() {
+    retriesFailedTools = true;
+    library.repetitions = 400_000;
+
+    Throwable failure = catchThrowable(cluster.start(Newsroom::run, "n", "tea")::result);
+
+    assertThat(library.searches).hasValue(1);
+    assertThat(failure).hasStackTraceContaining("Give all nodes a MediaStore");
+  }
+
+  @Test
+  void theModelMayAskForASmallerResult() {
+    retriesFailedTools = true;
+    retriedTopic = "green tea";
+    library.repetitions = 400_000;
+
+    assertThat(cluster.start(Newsroom::run, "n", "tea").result()).isEqualTo("Once upon a time");
+    assertThat(library.searches).hasValue(2);
   }
 
   @Test

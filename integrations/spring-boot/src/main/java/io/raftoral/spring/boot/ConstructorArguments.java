@@ -1,7 +1,5 @@
 package io.raftoral.spring.boot;
 
-import java.util.function.Supplier;
-import org.springframework.util.ClassUtils;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.PerRun;
 import java.lang.reflect.AnnotatedElement;
@@ -13,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.annotation.AutowiredAnnotationBeanPostProcessor;
@@ -20,6 +19,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.DependencyDescriptor;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.util.ClassUtils;
 
 /**
  * Resolves the constructor arguments of workflow classes by Spring's injection rules. Raftoral
@@ -70,18 +70,29 @@ final class ConstructorArguments {
               && names.stream()
                   .allMatch(each -> beans.containsBean(each) && beans.isPrototype(each));
       Class<?> type = constructor.getParameterTypes()[i];
-      arguments[i] = isPrototype
-        ? perRun(type, () -> customize(workflow, type, Objects.requireNonNull(beans.resolveDependency(parameter, workflow.getName()))))
-        : customize(workflow, type, dependency);
+      arguments[i] =
+          isPrototype
+              ? perRun(
+                  type,
+                  () ->
+                      customize(
+                          workflow,
+                          type,
+                          Objects.requireNonNull(
+                              beans.resolveDependency(parameter, workflow.getName()))))
+              : customize(workflow, type, dependency);
     }
     return arguments;
   }
 
   private static <T> PerRun<T> perRun(Class<T> type, Supplier<?> source) {
-    return new PerRun<>(type, () -> {
-      Object argument = source.get();
-      return type.cast(argument instanceof PerRun<?> nested ? nested.supplier().get() : argument);
-    });
+    return new PerRun<>(
+        type,
+        () -> {
+          Object argument = source.get();
+          return type.cast(
+              argument instanceof PerRun<?> nested ? nested.supplier().get() : argument);
+        });
   }
 
   /** Applies the argument customizers. Those after a {@link PerRun} see each of its objects. */
@@ -90,9 +101,10 @@ final class ConstructorArguments {
     Object argument = bean;
     for (WorkflowArgumentCustomizer each :
         beans.getBeanProvider(WorkflowArgumentCustomizer.class).orderedStream().toList()) {
-      argument = argument instanceof PerRun<?> source
-        ? perRun(boxed, () -> each.customize(workflow, parameter, source.supplier().get()))
-        : each.customize(workflow, parameter, argument);
+      argument =
+          argument instanceof PerRun<?> source
+              ? perRun(boxed, () -> each.customize(workflow, parameter, source.supplier().get()))
+              : each.customize(workflow, parameter, argument);
     }
     return argument instanceof PerRun<?> source ? perRun(boxed, source.supplier()) : argument;
   }

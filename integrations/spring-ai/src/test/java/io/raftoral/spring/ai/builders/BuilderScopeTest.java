@@ -58,18 +58,34 @@ class BuilderScopeTest {
   @ParameterizedTest
   @ValueSource(strings = {"prototype", "singleton"})
   void eachRunGetsItsOwnBuilder(String scope, @TempDir Path directory) {
-    ChatModel echo = prompt -> new ChatResponse(List.of(new Generation(new AssistantMessage(prompt.getContents()))));
+    ChatModel echo =
+        prompt ->
+            new ChatResponse(List.of(new Generation(new AssistantMessage(prompt.getContents()))));
     new ApplicationContextRunner()
-        .withConfiguration(AutoConfigurations.of(SslAutoConfiguration.class, RaftoralAutoConfiguration.class, RaftoralAiAutoConfiguration.class, LaterCustomizer.class))
-        .withPropertyValues("raftoral.cluster=bank", "raftoral.node=n1", "raftoral.peers.n1=127.0.0.1:0", "raftoral.data-dir=" + directory, "raftoral.workflows.packages=" + getClass().getPackageName())
-        .withBean(ChatClient.Builder.class, () -> ChatClient.builder(echo), bean -> bean.setScope(scope))
-        .run(context -> {
+        .withConfiguration(
+            AutoConfigurations.of(
+                SslAutoConfiguration.class,
+                RaftoralAutoConfiguration.class,
+                RaftoralAiAutoConfiguration.class,
+                LaterCustomizer.class))
+        .withPropertyValues(
+            "raftoral.cluster=bank",
+            "raftoral.node=n1",
+            "raftoral.peers.n1=127.0.0.1:0",
+            "raftoral.data-dir=" + directory,
+            "raftoral.workflows.packages=" + getClass().getPackageName())
+        .withBean(
+            ChatClient.Builder.class, () -> ChatClient.builder(echo), bean -> bean.setScope(scope))
+        .run(
+            context -> {
               RaftoralClient client = context.getBean(RaftoralClient.class);
               for (String user : List.of("ada", "bob", "ada")) {
                 String answer = client.start(Adviser::run, user).update(Adviser::ask);
                 assertThat(answer).isEqualTo("account of " + user + "?");
               }
-              assertThat(client.history("ada")).filteredOn(entry -> entry.kind().equals("effect")).hasSize(2);
+              assertThat(client.history("ada"))
+                  .filteredOn(entry -> entry.kind().equals("effect"))
+                  .hasSize(2);
             });
   }
 }
