@@ -78,8 +78,14 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
    */
   void acquireByPolling() {
     if (outer) {
+      boolean interrupted = false;
       while (!tryLock()) {
+        // An interrupted thread would not park, and would keep a carrier that the holder may need.
+        interrupted |= Thread.interrupted();
         LockSupport.parkNanos(this, PAUSE_NANOS);
+      }
+      if (interrupted) {
+        Thread.currentThread().interrupt();
       }
       return;
     }

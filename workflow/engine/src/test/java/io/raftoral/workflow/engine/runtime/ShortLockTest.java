@@ -69,6 +69,26 @@ class ShortLockTest {
   }
 
   @Test
+  void anInterruptedWaiterReleasesItsCarrierAndKeepsItsInterrupt() throws InterruptedException {
+    ShortLock lock = ShortLock.outer();
+    AtomicBoolean interrupted = new AtomicBoolean();
+    Thread waiter =
+        Thread.ofVirtual()
+            .unstarted(
+                () -> {
+                  Thread.currentThread().interrupt();
+                  lock.hold().close();
+                  interrupted.set(Thread.interrupted());
+                });
+    try (ShortLock _ = lock.hold()) {
+      waiter.start();
+      await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
+    }
+    waiter.join();
+    assertThat(interrupted).isTrue();
+  }
+
+  @Test
   void aWaiterIsWokenOnceWhenTheLockIsReleased() {
     ShortLock lock = ShortLock.outer();
     List<Boolean> wasLocked = new ArrayList<>();
