@@ -7,6 +7,7 @@ import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
@@ -209,6 +210,60 @@ class StepResourcesTest {
     assertThat(nodes.describe(1, "w").result()).isEqualTo("\"done\"");
     assertThat(nodes.engine(1).status().memory().evictions()).isOne();
     assertThat(ledger).hasSize(30);
+  }
+
+  @Test
+  void aChildIsNotEvictedDuringAStepWhileItsHandlerAwaitsAnOverdueParent() {
+    List<World> world = new ArrayList<>();
+    EffectBody<String> slow =
+        call -> {
+          world.getFirst().call(call);
+          return "";
+        };
+    var child =
+        Rules.EDITION_2.type(
+            "child",
+            (context, _) -> {
+              context.onSignal(
+                  "forward", String.class, value -> context.signal("w", "note", value));
+              context.sideEffect("page", String.class, _ -> "x".repeat(300_000)).call();
+              return context.sideEffect("ship", String.class, slow).call();
+            });
+    var parent =
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              context.startChild(child, "c", "");
+              return context
+                  .sideEffect("charge", String.class, slow)
+                  .withTimeout(Duration.ofHours(1))
+                  .withFinishOnCancel()
+                  .call();
+            });
+    TestCluster nodes =
+        TestCluster.unopened(
+            1,
+            config -> config.withLimits(config.limits().withMaxRunMemoryBytes(400_000)),
+            parent,
+            child);
+    nodes.open().elect(1);
+    nodes.settle();
+    nodes.announceAll();
+    nodes.advance(3_000);
+    world.add(nodes.world);
+    nodes.world.block();
+    var requests = nodes.engine(1).requests();
+    var _ = requests.execute(new Request.Start("w", 0, "w", DeployedCluster.json("''"), 1_000));
+    nodes.advance(2_000);
+    nodes.submit("child", "queued", "\"\"");
+
+    var _ =
+        requests.execute(
+            new Request.Signal("c", "r", "forward", DeployedCluster.json("''"), false));
+    nodes.advance(2_000);
+
+    assertThat(nodes.world.interruptions()).isZero();
+    assertThat(nodes.world.calls("ship")).hasSize(1);
+    assertThat(nodes.engine(1).status().memory().queuedRuns()).isOne();
   }
 
   @Test

@@ -803,7 +803,9 @@ public final class Incarnation {
 
   /** Whether every unfinished branch is waiting for an external event. */
   boolean isIdle() {
-    return branches().stream()
-        .allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
+    // A branch that has lent its turn to a handler is parked as idle, even during a side effect.
+    return runningEffects == 0
+        && branches().stream()
+            .allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
   }
 }
