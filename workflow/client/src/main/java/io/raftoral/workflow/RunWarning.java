@@ -12,7 +12,10 @@ public record RunWarning(String kind, String message, long count) {
   /** An acknowledged message was not received, was rejected, or had its handler cancelled. */
   public static final String UNHANDLED_MESSAGE = "unhandled-message";
 
-  /** A signal or update was handled after the workflow's main code had returned. */
+  /**
+   * A signal or update was handled after the workflow's main code had returned, or after another
+   * handler had called {@code continueAsNew}.
+   */
   public static final String LATE_MESSAGE = "late-message";
 
   /** The target of a signal that this run sent ended before the signal arrived. */

@@ -168,6 +168,12 @@ final class HandlerBranches {
           (message.update() ? "update " : "signal ")
               + message.name()
               + " was handled after the workflow's code had returned, so the result does not reflect it; await Workflow.handlersFinished() before reading what handlers change");
+    } else if (context.branch().scope().hasPendingContinuation()) {
+      context.warn(
+          RunWarning.LATE_MESSAGE,
+          (message.update() ? "update " : "signal ")
+              + message.name()
+              + " was handled while cleanup delayed another handler's continueAsNew, so the next run's input does not reflect it; set a field, and continue as new in the entry method");
     }
   }
 

@@ -823,6 +823,11 @@ public final class BranchScope {
     return depth > 0 && host.info().has(RunFeature.DEFERRED_HANDLER_FAILURES);
   }
 
+  /** Whether a handler has fixed the next run's input, and this branch has yet to end the run. */
+  public boolean hasPendingContinuation() {
+    return handlerFailure instanceof ContinueAsNew;
+  }
+
   /** Whether an exception of a signal handler can be rethrown now. */
   public boolean hasHandlerFailure(boolean includingSteps) {
     return (handlerFailure != null || includingSteps && handlerStepFailure != null)
