@@ -198,6 +198,9 @@ public enum RunFeature {
 
   /** A LangChain4j agent throws if its model repeats a tool whose outcome is unknown. */
   REJECTED_TOOL_REPETITIONS(Format.EIGHTH, Scope.JOURNAL),
+
+  /** A version marker or an update's rejection can follow the out-of-turn entries of its turn. */
+  DECISIONS_AFTER_OUT_OF_TURN_ENTRIES(Format.EIGHTH, Scope.JOURNAL),
   ;
 
   /** Which runs have a feature. */

@@ -37,6 +37,15 @@ final class UpdateValidation {
     if (context.branch().journal().isPastHandlerEnd()) {
       return null;
     }
+    boolean rejects = validatorFailure != null;
+    context
+        .branch()
+        .journal()
+        .replayOutOfTurnBefore(
+            outcome ->
+                outcome == null || outcome instanceof Outcome.LimitReached
+                    ? rejects
+                    : isRejection(outcome, requestId));
     Outcome next = context.branch().journal().peekNext();
     if (next == null || next instanceof Outcome.LimitReached) {
       return validatorFailure == null || !context.has(RunFeature.MARKED_REJECTIONS)
@@ -49,6 +58,13 @@ final class UpdateValidation {
       return validatorFailure != null || recorded.isA(REJECTED) ? recorded : null;
     }
     return null;
+  }
+
+  private static boolean isRejection(Outcome outcome, String requestId) {
+    return outcome instanceof Outcome.Answered answer
+        && answer.requestId().equals(requestId)
+        && answer.result() instanceof Result.Failure failure
+        && failure.isA(REJECTED);
   }
 
   private static Result.Failure marked(Result.Failure failure) {

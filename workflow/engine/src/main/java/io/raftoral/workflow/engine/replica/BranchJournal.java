@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -129,6 +130,46 @@ public final class BranchJournal {
   }
 
   /**
+   * Replays the out-of-turn entries that come next, if the caller's optional entry follows them.
+   * Otherwise they may belong to a later turn, and replaying them now would change the keys of
+   * effects.
+   *
+   * @param isExpected tests the outcome after them, which is null if the owner has yet to decide it
+   */
+  public void replayOutOfTurnBefore(Predicate<@Nullable Outcome> isExpected) {
+    if (!host.info().has(RunFeature.DECISIONS_AFTER_OUT_OF_TURN_ENTRIES)
+        || host.isProbe() && nextPosition() <= position() + 1
+        || !awaitEntryOrActive(true)
+        || !reader.next().tag().outOfTurn()) {
+      return;
+    }
+    JournalEntry entry = reader.next();
+    while (entry != null && entry.tag().outOfTurn() && isInEffect(entry.tag().branch())) {
+      entry = awaitStored(entry.position() + 1);
+    }
+    if (entry == null ? isExpected.test(null) : isOwn(entry) && isExpected.test(entry.outcome())) {
+      var _ = awaitOwnEntryOrActive(true);
+    }
+  }
+
+  private boolean isInEffect(BranchPath path) {
+    try (ShortLock _ = host.hold()) {
+      Branch other = branch.incarnation().branch(path);
+      return other != null && other.currentOperation() instanceof Operation.Effect;
+    }
+  }
+
+  /** Reads a later entry. If there is none, a shadow waits, and an owner or a probe gets null. */
+  private @Nullable JournalEntry awaitStored(long position) {
+    branch.parkUntil(() -> nextPosition() > position || host.isActive() || host.isProbe());
+    return nextPosition() <= position
+        ? null
+        : services.reader().journal(host.info(), reader.path(), position, position + 1, 1).stream()
+            .findFirst()
+            .orElse(null);
+  }
+
+  /**
    * Replays the next position if it is the version marker that {@code operation} asks for.
    *
    * @return the version; 0 if another outcome is recorded, because the run passed this point before
@@ -139,6 +180,12 @@ public final class BranchJournal {
     if (isPastHandlerEnd() || host.isProbe() && isPastMarkerAtEnd(operation)) {
       return 0;
     }
+    replayOutOfTurnBefore(
+        next ->
+            next == null
+                ? chooseVersion(operation) > 0
+                : next instanceof Outcome.VersionMarked marker
+                    && marker.changeId().equals(operation.changeId()));
     if (!awaitEntryOrActive(true)) {
       return NO_VERSION;
     }
