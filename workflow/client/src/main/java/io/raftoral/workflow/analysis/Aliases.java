@@ -36,6 +36,9 @@ record Aliases(Set<Alias> all) {
   /** The array in a field, as opposed to one of its elements. */
   record FieldArray(Target target) implements Alias {}
 
+/** The workflow object, in a query. */
+record Self() implements Alias {}
+
   /** A string constant. */
   record Literal(String text) implements Alias {}
 
@@ -105,7 +108,7 @@ record Aliases(Set<Alias> all) {
               case Part part -> kind.apply(part.target);
               case Copy copy -> kind.apply(copy.target);
               case Handle handle -> kind.apply(handle.target);
-              case Closure _, Setting _ -> alias;
+              case Closure _, Setting _, Self _ -> alias;
               case Literal _, Instance _, Loaded _, Wrapper _, FieldArray _ -> null;
             });
   }

@@ -372,6 +372,7 @@ final class MethodTrace {
         } else {
           value = value.or(readForCompoundAssignment(value));
         }
+if (context.role() == Role.QUERY) { value = value.or(trace.fieldClasses.getOrDefault(key, Aliases.NONE)); }
         push(field.typeSymbol(), value.or(trace.fields.getOrDefault(key, Aliases.NONE)));
       }
       default -> putField(field, key, trace.target(owner, name));
@@ -388,6 +389,9 @@ final class MethodTrace {
     if (value.equals(Aliases.of(new Aliases.Setting()))) {
       trace.sharedFields.add(trace.fieldOf(field));
     }
+if (trace.isForQueries && ClassIndex.isPlatform(ClassIndex.internal(field.typeSymbol()))) {
+trace.fieldClasses.merge(key, value.map(alias -> alias instanceof Aliases.Instance ? alias : null), Aliases::or);
+}
     trace.fields.merge(key, value.map(alias -> outlivesMethod(alias) ? alias : null), Aliases::or);
     if (target == null) {
       trace.storedObjects.addAll(value.parts().all());
@@ -436,7 +440,7 @@ final class MethodTrace {
       case Aliases.Handle _, Aliases.Closure _ -> true;
       case Aliases.Literal _,
           Aliases.Instance _,
-          Aliases.Setting _,
+          Aliases.Setting _, Aliases.Self _,
           Aliases.Loaded _,
           Aliases.FieldArray _,
           Aliases.Wrapper _ ->

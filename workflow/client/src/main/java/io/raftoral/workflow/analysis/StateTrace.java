@@ -51,6 +51,9 @@ public final class StateTrace {
   /** What any object of a class may hold in a field, by class and field name. */
   final Map<String, Aliases> fields = new HashMap<>();
 
+/** The classes of the objects in fields of JDK types, with the keys of {@link #fields}. */
+final Map<String, Aliases> fieldClasses = new HashMap<>();
+
   final Set<String> instantiated = new LinkedHashSet<>();
 
   boolean registersCompensation;
@@ -274,7 +277,7 @@ public final class StateTrace {
     }
     List<Aliases> arguments = new ArrayList<>();
     if (!ClassIndex.isStatic(method.method())) {
-      arguments.add(Aliases.NONE);
+      arguments.add(isForQueries && role == Role.QUERY ? Aliases.of(new Aliases.Self()) : Aliases.NONE);
     }
     int count = method.method().methodTypeSymbol().parameterCount();
     for (int i = 0; i < count; i++) {

@@ -16,6 +16,7 @@ import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import java.util.function.IntSupplier;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -296,6 +297,26 @@ class WovenMembersTest {
     }
   }
 
+abstract static class Printable {
+int count;
+
+public void run() { count = 2; Workflow.receive("go", String.class); }
+
+@Override public String toString() { return String.valueOf(count); }
+}
+
+@DistributedWorkflow(edition = 2) static class Concatenated extends Printable {
+@Query int status() { return Integer.parseInt("+" + this); }
+}
+
+@DistributedWorkflow(edition = 2) static class Viewed extends Printable {
+private final IntSupplier view = new View();
+
+class View implements IntSupplier { @Override public int getAsInt() { return count; } }
+
+@Query int status() { return view.getAsInt(); }
+}
+
   static final class AuditLogger {
     final List<String> lines = new ArrayList<>();
   }
@@ -320,7 +341,7 @@ class WovenMembersTest {
       classes = {
         TimeInConstructor.class,
         ListInConstructor.class,
-        ReplacedList.class,
+        ReplacedList.class, Concatenated.class, Viewed.class,
         Audited.class
       })
   void aQuerySeesTheStateOfTheRun(Class<?> workflow) {
