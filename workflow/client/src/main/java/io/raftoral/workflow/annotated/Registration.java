@@ -328,6 +328,8 @@ public final class Registration {
       return objects.hashFields(object);
     }
 
+@Override public long hash(@Nullable Object value) { return objects.hash(value); }
+
     @Override
     public void effectBegins() {
       hadEffects = true;

@@ -103,12 +103,14 @@ final class WorkflowObject {
     return types;
   }
 
+long hash(@Nullable Object value) { return MutableState.hash(value, dependencies); }
+
   Map<String, Long> hashFields(Object object) {
     Map<String, Long> hashes = new TreeMap<>();
     for (Field field : monitored) {
       hashes.put(
           field.getName(),
-          MutableState.hash(Invocation.callQuietly(() -> field.get(object)), dependencies));
+          hash(Invocation.callQuietly(() -> field.get(object))));
     }
     return hashes;
   }

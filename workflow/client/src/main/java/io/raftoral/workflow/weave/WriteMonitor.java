@@ -56,13 +56,14 @@ final class WriteMonitor {
       throws Exception {
     // An interceptor may have moved the body to a thread that cannot use the context.
     long turns = Workflow.isRunning() ? run.turnCount() : -1;
-    long[] before = hashArguments();
+    Journaled workflow = turns >= 0 && run.workflowObject() instanceof Woven object ? object.raftoral$run() : null;
+long[] before = hashArguments(workflow);
     Map<String, Long> fieldsBefore =
         receiver == null || turns < 0 ? Map.of() : receiver.hashFields();
     try {
       return ScopedValue.where(CURRENT, this).call(body::call);
     } finally {
-      int index = Arrays.mismatch(before, hashArguments());
+      int index = Arrays.mismatch(before, hashArguments(workflow));
       String found =
           index < 0
               ? null
@@ -83,10 +84,12 @@ final class WriteMonitor {
     }
   }
 
-  private long[] hashArguments() {
+  private long[] hashArguments(@Nullable Journaled workflow) {
     long[] hashes = new long[parameters.length];
-    Arrays.setAll(
-        hashes, i -> MutableState.hash(operands[operands.length - parameters.length + i]));
+    for (int i = 0; i < hashes.length; i++) {
+Object argument = operands[operands.length - parameters.length + i];
+hashes[i] = workflow == null ? MutableState.hash(argument) : workflow.hash(argument);
+}
     return hashes;
   }
 
