@@ -36,8 +36,8 @@ record Aliases(Set<Alias> all) {
   /** The array in a field, as opposed to one of its elements. */
   record FieldArray(Target target) implements Alias {}
 
-/** The workflow object, in a query. */
-record Self() implements Alias {}
+  /** The workflow object, in a query. */
+  record Self() implements Alias {}
 
   /** A string constant. */
   record Literal(String text) implements Alias {}

@@ -337,9 +337,18 @@ record CallTrace(
     trace.firstStep.onLibraryCall(owner, name);
     Aliases receiver = receiver();
     Aliases argumentAliases = Aliases.union(arguments());
-if (owner.startsWith("java/lang/String") && argumentAliases.all().contains(new Aliases.Self())) {
-new CallTrace(trace, caller, Opcode.INVOKEVIRTUAL, trace.workflow, "toString", "()Ljava/lang/String;", List.of(Aliases.NONE)).run();
-}
+    if (owner.startsWith("java/lang/String")
+        && argumentAliases.all().contains(new Aliases.Self())) {
+      new CallTrace(
+              trace,
+              caller,
+              Opcode.INVOKEVIRTUAL,
+              trace.workflow,
+              "toString",
+              "()Ljava/lang/String;",
+              List.of(Aliases.NONE))
+          .run();
+    }
     trace.arrays.onLibraryCall(owner, name, descriptor, Aliases.union(operands));
     if (!ClassIndex.isPlatform(owner) && !owner.matches("(org/slf4j|kotlin)/.*|" + API + "[^/]*")) {
       // A library, such as an agent integration, may call side effects through the plain API.

@@ -372,7 +372,9 @@ final class MethodTrace {
         } else {
           value = value.or(readForCompoundAssignment(value));
         }
-if (context.role() == Role.QUERY) { value = value.or(trace.fieldClasses.getOrDefault(key, Aliases.NONE)); }
+        if (context.role() == Role.QUERY) {
+          value = value.or(trace.fieldClasses.getOrDefault(key, Aliases.NONE));
+        }
         push(field.typeSymbol(), value.or(trace.fields.getOrDefault(key, Aliases.NONE)));
       }
       default -> putField(field, key, trace.target(owner, name));
@@ -389,9 +391,10 @@ if (context.role() == Role.QUERY) { value = value.or(trace.fieldClasses.getOrDef
     if (value.equals(Aliases.of(new Aliases.Setting()))) {
       trace.sharedFields.add(trace.fieldOf(field));
     }
-if (trace.isForQueries && ClassIndex.isPlatform(ClassIndex.internal(field.typeSymbol()))) {
-trace.fieldClasses.merge(key, value.map(alias -> alias instanceof Aliases.Instance ? alias : null), Aliases::or);
-}
+    if (trace.isForQueries && ClassIndex.isPlatform(ClassIndex.internal(field.typeSymbol()))) {
+      trace.fieldClasses.merge(
+          key, value.map(alias -> alias instanceof Aliases.Instance ? alias : null), Aliases::or);
+    }
     trace.fields.merge(key, value.map(alias -> outlivesMethod(alias) ? alias : null), Aliases::or);
     if (target == null) {
       trace.storedObjects.addAll(value.parts().all());
@@ -440,7 +443,8 @@ trace.fieldClasses.merge(key, value.map(alias -> alias instanceof Aliases.Instan
       case Aliases.Handle _, Aliases.Closure _ -> true;
       case Aliases.Literal _,
           Aliases.Instance _,
-          Aliases.Setting _, Aliases.Self _,
+          Aliases.Setting _,
+          Aliases.Self _,
           Aliases.Loaded _,
           Aliases.FieldArray _,
           Aliases.Wrapper _ ->

@@ -51,8 +51,8 @@ public final class StateTrace {
   /** What any object of a class may hold in a field, by class and field name. */
   final Map<String, Aliases> fields = new HashMap<>();
 
-/** The classes of the objects in fields of JDK types, with the keys of {@link #fields}. */
-final Map<String, Aliases> fieldClasses = new HashMap<>();
+  /** The classes of the objects in fields of JDK types, with the keys of {@link #fields}. */
+  final Map<String, Aliases> fieldClasses = new HashMap<>();
 
   final Set<String> instantiated = new LinkedHashSet<>();
 
@@ -277,7 +277,8 @@ final Map<String, Aliases> fieldClasses = new HashMap<>();
     }
     List<Aliases> arguments = new ArrayList<>();
     if (!ClassIndex.isStatic(method.method())) {
-      arguments.add(isForQueries && role == Role.QUERY ? Aliases.of(new Aliases.Self()) : Aliases.NONE);
+      arguments.add(
+          isForQueries && role == Role.QUERY ? Aliases.of(new Aliases.Self()) : Aliases.NONE);
     }
     int count = method.method().methodTypeSymbol().parameterCount();
     for (int i = 0; i < count; i++) {

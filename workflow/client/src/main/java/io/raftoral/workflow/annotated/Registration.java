@@ -328,7 +328,10 @@ public final class Registration {
       return objects.hashFields(object);
     }
 
-@Override public long hash(@Nullable Object value) { return objects.hash(value); }
+    @Override
+    public long hash(@Nullable Object value) {
+      return objects.hash(value);
+    }
 
     @Override
     public void effectBegins() {

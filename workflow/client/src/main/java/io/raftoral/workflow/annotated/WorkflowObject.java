@@ -103,14 +103,14 @@ final class WorkflowObject {
     return types;
   }
 
-long hash(@Nullable Object value) { return MutableState.hash(value, dependencies); }
+  long hash(@Nullable Object value) {
+    return MutableState.hash(value, dependencies);
+  }
 
   Map<String, Long> hashFields(Object object) {
     Map<String, Long> hashes = new TreeMap<>();
     for (Field field : monitored) {
-      hashes.put(
-          field.getName(),
-          hash(Invocation.callQuietly(() -> field.get(object))));
+      hashes.put(field.getName(), hash(Invocation.callQuietly(() -> field.get(object))));
     }
     return hashes;
   }

@@ -37,7 +37,8 @@ import java.lang.annotation.Target;
  *   <li>A change inside an argument or one of the run's own fields. The check compares the first
  *       1,000 values of each before and after the body, looking into collections, arrays, and
  *       objects whose fields are all public or have getters. It skips the comparison if a handler
- *       or another branch ran during the body, and ignores the constructor arguments that all runs share.
+ *       or another branch ran during the body, and ignores the constructor arguments that all runs
+ *       share.
  * </ul>
  */
 @Documented

@@ -23,8 +23,10 @@ public interface Journaled {
     return true;
   }
 
-/** Hashes a value, except for the constructor arguments, which other runs may change. */
-default long hash(@Nullable Object value) { return MutableState.hash(value); }
+  /** Hashes a value, except for the constructor arguments, which other runs may change. */
+  default long hash(@Nullable Object value) {
+    return MutableState.hash(value);
+  }
 
   /** Hashes the mutable objects in the workflow's own fields, by field name. */
   default Map<String, Long> hashFields() {

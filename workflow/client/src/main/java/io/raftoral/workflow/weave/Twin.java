@@ -80,6 +80,20 @@ public final class Twin {
     TwinHolder holder = TWINS.get(type);
     synchronized (Twin.class) {
       if (holder.registered == Void.class) {
+        if (holder.twin != Void.class
+            && !holder
+                .names
+                .keySet()
+                .containsAll(
+                    WeavingGroup.of(new Twin(type).index, type.getName().replace('.', '/')))) {
+          // Weaving it again would add steps to open runs.
+          LoggerFactory.getLogger(Twin.class)
+              .warn(
+                  "Another workflow class has woven {} only in part, so side effects in its superclasses may run on every node."
+                      + " Register {} first; if that adds a step, deploy it as a new version",
+                  type.getName(),
+                  type.getName());
+        }
         holder.registered =
             holder.twin == Void.class || LoadTimeWeaver.hasWoven(type)
                 ? new Twin(type).define()

@@ -56,8 +56,9 @@ final class WriteMonitor {
       throws Exception {
     // An interceptor may have moved the body to a thread that cannot use the context.
     long turns = Workflow.isRunning() ? run.turnCount() : -1;
-    Journaled workflow = turns >= 0 && run.workflowObject() instanceof Woven object ? object.raftoral$run() : null;
-long[] before = hashArguments(workflow);
+    Journaled workflow =
+        turns >= 0 && run.workflowObject() instanceof Woven object ? object.raftoral$run() : null;
+    long[] before = hashArguments(workflow);
     Map<String, Long> fieldsBefore =
         receiver == null || turns < 0 ? Map.of() : receiver.hashFields();
     try {
@@ -87,9 +88,9 @@ long[] before = hashArguments(workflow);
   private long[] hashArguments(@Nullable Journaled workflow) {
     long[] hashes = new long[parameters.length];
     for (int i = 0; i < hashes.length; i++) {
-Object argument = operands[operands.length - parameters.length + i];
-hashes[i] = workflow == null ? MutableState.hash(argument) : workflow.hash(argument);
-}
+      Object argument = operands[operands.length - parameters.length + i];
+      hashes[i] = workflow == null ? MutableState.hash(argument) : workflow.hash(argument);
+    }
     return hashes;
   }
 

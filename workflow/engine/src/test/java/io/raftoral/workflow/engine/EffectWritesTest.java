@@ -117,32 +117,51 @@ class EffectWritesTest {
     assertThat(start(First.class, "field").describe("a").result()).isEqualTo("\"paid\"");
   }
 
-public static class Settings { public int rate; }
+  public static class Settings {
+    public int rate;
+  }
 
-static class Gateway {
-@SideEffect int send(Settings settings, Runnable meanwhile) { meanwhile.run(); return settings.rate; }
-}
+  static class Gateway {
+    @SideEffect
+    int send(Settings settings, Runnable meanwhile) {
+      meanwhile.run();
+      return settings.rate;
+    }
+  }
 
-@DistributedWorkflow(edition = 2) static class Configured {
-private final Settings settings;
-private final Runnable refresh;
+  @DistributedWorkflow(edition = 2)
+  static class Configured {
+    private final Settings settings;
+    private final Runnable refresh;
 
-Configured(Settings settings, Runnable refresh) { this.settings = settings; this.refresh = refresh; }
+    Configured(Settings settings, Runnable refresh) {
+      this.settings = settings;
+      this.refresh = refresh;
+    }
 
-public int run() { return quote(settings) + new Gateway().send(settings, refresh); }
+    public int run() {
+      return quote(settings) + new Gateway().send(settings, refresh);
+    }
 
-@SideEffect int quote(Settings current) { refresh.run(); return current.rate; }
-}
+    @SideEffect
+    int quote(Settings current) {
+      refresh.run();
+      return current.rate;
+    }
+  }
 
-@Test void aSharedDependencyMayChangeWhileItIsAnArgument() {
-Settings settings = new Settings();
-Runnable refresh = () -> settings.rate++;
-var cluster = new DeployedCluster(OwnersMode.LEADER, WorkflowType.of(Configured.class, settings, refresh));
-cluster.start("a", "null");
+  @Test
+  void aSharedDependencyMayChangeWhileItIsAnArgument() {
+    Settings settings = new Settings();
+    Runnable refresh = () -> settings.rate++;
+    var cluster =
+        new DeployedCluster(
+            OwnersMode.LEADER, WorkflowType.of(Configured.class, settings, refresh));
+    cluster.start("a", "null");
 
-cluster.assertNeverBlocked();
-assertThat(cluster.describe("a").result()).isEqualTo("3");
-}
+    cluster.assertNeverBlocked();
+    assertThat(cluster.describe("a").result()).isEqualTo("3");
+  }
 
   private DeployedCluster start(Class<?> workflow, String how) {
     DeployedCluster cluster =

@@ -16,13 +16,13 @@ import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
-import java.util.function.IntSupplier;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -297,25 +297,44 @@ class WovenMembersTest {
     }
   }
 
-abstract static class Printable {
-int count;
+  abstract static class Printable {
+    int count;
 
-public void run() { count = 2; Workflow.receive("go", String.class); }
+    public void run() {
+      count = 2;
+      Workflow.receive("go", String.class);
+    }
 
-@Override public String toString() { return String.valueOf(count); }
-}
+    @Override
+    public String toString() {
+      return String.valueOf(count);
+    }
+  }
 
-@DistributedWorkflow(edition = 2) static class Concatenated extends Printable {
-@Query int status() { return Integer.parseInt("+" + this); }
-}
+  @DistributedWorkflow(edition = 2)
+  static class Concatenated extends Printable {
+    @Query
+    int status() {
+      return Integer.parseInt("+" + this);
+    }
+  }
 
-@DistributedWorkflow(edition = 2) static class Viewed extends Printable {
-private final IntSupplier view = new View();
+  @DistributedWorkflow(edition = 2)
+  static class Viewed extends Printable {
+    private final IntSupplier view = new View();
 
-class View implements IntSupplier { @Override public int getAsInt() { return count; } }
+    class View implements IntSupplier {
+      @Override
+      public int getAsInt() {
+        return count;
+      }
+    }
 
-@Query int status() { return view.getAsInt(); }
-}
+    @Query
+    int status() {
+      return view.getAsInt();
+    }
+  }
 
   static final class AuditLogger {
     final List<String> lines = new ArrayList<>();
@@ -341,7 +360,9 @@ class View implements IntSupplier { @Override public int getAsInt() { return cou
       classes = {
         TimeInConstructor.class,
         ListInConstructor.class,
-        ReplacedList.class, Concatenated.class, Viewed.class,
+        ReplacedList.class,
+        Concatenated.class,
+        Viewed.class,
         Audited.class
       })
   void aQuerySeesTheStateOfTheRun(Class<?> workflow) {

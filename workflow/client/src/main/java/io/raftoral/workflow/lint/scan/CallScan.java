@@ -8,6 +8,8 @@ import io.raftoral.workflow.lint.scan.Value.Degree;
 import io.raftoral.workflow.lint.scan.Value.Identity;
 import io.raftoral.workflow.lint.scan.Value.Known;
 import io.raftoral.workflow.lint.scan.Value.Nondeterminism;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.constant.MethodTypeDesc;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,10 @@ final class CallScan {
   /** The functional interfaces that represent branches. */
   private static final Set<String> BRANCHES =
       Set.of("java/util/concurrent/Callable", "io/raftoral/workflow/BranchTask");
+
+  private static final Pattern CALLBACKS =
+      Pattern.compile(
+          "java/util/(function/.*|Comparator)|io/raftoral/workflow/(BranchTask|(Saga|Shielded)[$].*)");
 
   private final Visit visit;
   private final Scan scan;
@@ -139,6 +146,11 @@ final class CallScan {
     if (isEffect) {
       if (callee != null
           && scan.isEffect(callee)
+          && scan.effectVisibility().isMissedInEditionOne(callee)) {
+        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.MISSED_BY_BUILD, line, true);
+      }
+      if (callee != null
+          && scan.isEffect(callee)
           && scan.effectVisibility().bypassesCopy(visit, callee)) {
         visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.IN_ORIGINAL, line, true);
       }
@@ -154,6 +166,7 @@ final class CallScan {
       }
       sinks.effect(call, line, each);
     }
+    scanFunctionObjects(call, line, each);
     Outcome functionOutcome = isEffect ? null : callFunction(call, callee, each);
     if (functionOutcome != null) {
       markUnordered(functionOutcome, List.of(), frame);
@@ -180,6 +193,59 @@ final class CallScan {
         ? known
         : known.nondeterminism(
             Nondeterminism.join(known.nondeterminism(), callbackNondeterminism.warnOnly()));
+  }
+
+  /** Analyzes the functions that the workflow API or the JDK calls, other than known lambdas. */
+  private void scanFunctionObjects(MethodCall call, int line, @Nullable Nondeterminism each) {
+    if (CallKinds.isParallel(call) && call.descriptor().startsWith("(Ljava/util/List;")) {
+      scanFunctionObject("java/util/concurrent/Callable", Value.ANY, line, each);
+    }
+    boolean isApi = CallKinds.isDurable(call) && !CallKinds.isBody(call);
+    if (!isApi
+        && (!ClassIndex.isPlatform(call.owner())
+            || STORING_METHODS.matcher(call.name()).matches())) {
+      return;
+    }
+    for (int i = 0; i < call.arguments().size(); i++) {
+      Value argument = call.argument(i);
+      if (argument.lambda() == null && (isApi || scan.isApplication(argument.type()))) {
+        var types = MethodTypeDesc.ofDescriptor(call.descriptor()).parameterList();
+        String type = i < types.size() ? ClassIndex.internal(types.get(i)) : "";
+        if (CALLBACKS.matcher(type).matches()) {
+          scanFunctionObject(type, argument, line, each);
+        }
+      }
+    }
+  }
+
+  private void scanFunctionObject(
+      String type, Value object, int line, @Nullable Nondeterminism each) {
+    ClassModel model = scan.index().find(type);
+    if (model == null || !scan.onFunctionObject()) {
+      return;
+    }
+    String owner = scan.isApplication(object.type()) ? object.type() : type;
+    for (MethodModel method : model.methods()) {
+      MethodCall call =
+          new MethodCall(
+              owner,
+              method.methodName().stringValue(),
+              method.methodType().stringValue(),
+              object,
+              List.of());
+      Declared callee = scan.index().resolve(owner, call.name(), call.descriptor());
+      if (callee == null || method.code().isPresent() || OBJECT_METHODS.contains(call.name())) {
+        continue;
+      }
+      callFunction(call, callee, each);
+      for (Declared target :
+          Stream.concat(Stream.of(callee), scan.overriding(call, callee).stream()).toList()) {
+        if (scan.isEffect(target) && !scan.effectVisibility().isWoven(target)) {
+          visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN_CALLER, line, true);
+        }
+        scan.visit(calleeVisit(target, target, each, true), List.of(object.outside()));
+      }
+    }
   }
 
   private void exempt(Known.@Nullable Lambda lambda) {

@@ -130,6 +130,11 @@ final class EffectVisibility {
                         && link.methodName().equals("service"));
   }
 
+  /** Like {@link #isMissedByBuild}, in edition 1, where only the side effect's own class counts. */
+  boolean isMissedInEditionOne(Declared effect) {
+    return isWovenByBuild && !weavesCalls && isCopied(effect);
+  }
+
   /** Whether registration makes a woven copy of a method's class. */
   boolean isCopied(Declared method) {
     return isWoven(method)

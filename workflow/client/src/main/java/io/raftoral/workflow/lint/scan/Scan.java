@@ -95,6 +95,11 @@ public final class Scan {
   private final Map<Finding, Finding> findings = new LinkedHashMap<>();
   private final Map<String, Finding> consequences = new HashMap<>();
 
+  private boolean hasFunctionObjects;
+
+  /** Whether the findings that can be errors are complete. */
+  private boolean findsNotes;
+
   // Reset in each round.
   private final Map<VisitKey, Outcome> outcomes = new HashMap<>();
   private final Map<String, Integer> visits = new HashMap<>();
@@ -183,7 +188,10 @@ public final class Scan {
     List<Finding> enforced =
         scan.sorted().stream().filter(each -> !each.what().endsWith(Advice.IN_ORIGINAL)).toList();
     List<Misuse> catches = List.copyOf(scan.catches.found());
-    if (!bridged.isEmpty() || !scan.instantiated.containsAll(scan.permitted)) {
+    if (!bridged.isEmpty()
+        || scan.hasFunctionObjects
+        || !scan.instantiated.containsAll(scan.permitted)) {
+      scan.findsNotes = true;
       entries.addAll(bridged);
       scan.permitted.forEach(scan::instantiate);
       scan.scanToFixedPoint(scan.entryPoints(entries));
@@ -293,6 +301,7 @@ public final class Scan {
       codes.forEach(
           (method, code) -> rotated.codes.put(method, LoopRotation.conditionsFirst(code)));
       if (!rotated.codes.equals(codes)) {
+        rotated.findsNotes = findsNotes;
         rotated.instantiated.addAll(initialClasses);
         rotated.scanRounds(entryPoints);
         if (rotated.findings.values().stream().noneMatch(isUnordered)) {
@@ -426,6 +435,12 @@ public final class Scan {
 
   boolean isExempt(Known.Lambda lambda) {
     return exempt.contains(lambda.site());
+  }
+
+  /** Records a function that earlier releases did not scan, and returns whether to scan it now. */
+  boolean onFunctionObject() {
+    hasFunctionObjects = true;
+    return findsNotes;
   }
 
   void instantiate(String type) {

@@ -110,6 +110,24 @@ class BuildTimeWeavingTest {
           }
         }
         """;
+    assertMissed(body, inAnotherModule, unrecorded);
+  }
+
+  @Test
+  void anUnwovenSuperclassIsAlsoReportedInEditionOne() throws Exception {
+    String body =
+        """
+        static class Base { @SideEffect void pay() {} }
+        @DistributedWorkflow(edition = 1) static class Sale extends Base {
+          @SideEffect void own() {}
+          public void run() { own(); pay(); }
+        }
+        """;
+    assertMissed(body, "Base", "pay");
+  }
+
+  private void assertMissed(String body, String inAnotherModule, String unrecorded)
+      throws Exception {
     Programs.assertCompiles(
         Programs.compile(
             directory, List.of(new Program("Shop", "", body, 2)), List.of("-proc:none")));

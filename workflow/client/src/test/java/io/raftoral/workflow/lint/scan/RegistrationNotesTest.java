@@ -70,6 +70,66 @@ class RegistrationNotesTest {
                   + " static void send() { H.go(() -> mail()); H.go(Callback::mail); }"
                   + " public void run() { send(); }"),
           program(
+              "BranchObject",
+              "@SideEffect BranchObject.Bank.pay()",
+              BANK
+                  + """
+              record Pay(Bank bank) implements Callable<Integer> { public Integer call() { return bank.pay(); } }
+              public void run() { Workflow.all(List.of(new Pay(new Bank()))); }
+              """),
+          program(
+              "CompensationObject",
+              "@SideEffect CompensationObject.Bank.pay()",
+              BANK
+                  + """
+              record Refund(Bank bank) implements Saga.Compensation { public void run() { bank.pay(); } }
+              public int run() { return Workflow.saga(saga -> { saga.compensateWith(new Refund(new Bank())); return 1; }); }
+              """),
+          program(
+              "ConsumerService",
+              "@SideEffect ConsumerService.Service.accept()",
+              """
+              public static class Service implements Consumer<String> { @SideEffect public void accept(String to) {} }
+              final Service mail; W(Service mail) { this.mail = mail; }
+              public void run(List<String> all) { all.forEach(mail); }
+              """),
+          program(
+              "MappedBranches",
+              "[clock]",
+              """
+              public List<Long> run(List<Long> all) {
+                return Workflow.all(all.stream().<Callable<Long>>map(n -> () -> n + System.nanoTime()).toList());
+              }
+              """),
+          program(
+              "ArrayOfBranches",
+              "[clock]",
+              "public long run() { return Workflow.any(Arrays.<Callable<Long>>asList(() -> System.nanoTime())); }"),
+          program(
+              "Reused",
+              "Register Reused$Derived first",
+              BANK
+                  + """
+              static class Base { void charge() { new Bank().pay(); } }
+              @DistributedWorkflow(edition = 2, version = 2) static class Derived extends Base { public void run() { charge(); } }
+              @DistributedWorkflow(edition = 1) static class Earlier extends Derived { public void run() {} }
+              public void run() {}
+              """),
+          program(
+              "RecordedObjects",
+              "",
+              BANK
+                  + """
+              final Bank bank = new Bank();
+              class Pay implements Callable<Integer> { public Integer call() { return bank.pay(); } }
+              record Now() implements Supplier<Long> { public Long get() { return System.nanoTime(); } }
+              @SideEffect long read(Supplier<Long> clock) { return clock.get(); }
+              public long run() {
+                Workflow.all(List.<Callable<Integer>>of(new Pay(), bank::pay));
+                return Workflow.compute("now", Long.class, new Now()) + read(new Now());
+              }
+              """),
+          program(
               "Sealed",
               "[clock]",
               """
@@ -143,6 +203,9 @@ class RegistrationNotesTest {
           name.endsWith("Service")
               ? new Object[] {loader.loadClass(name + "$Service").getConstructor().newInstance()}
               : new Object[0];
+      if (program.body().contains("Earlier")) {
+        var _ = WorkflowType.of(loader.loadClass(program.name() + "$Earlier"));
+      }
       var _ = WorkflowType.of(loader.loadClass(name), dependencies);
     } finally {
       System.setErr(original);
