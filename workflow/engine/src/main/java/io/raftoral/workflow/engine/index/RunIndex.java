@@ -376,6 +376,9 @@ public final class RunIndex {
     rebuild |= budget.hasOmitted() && budget.hasRecovered(table, reader.storedRunCount());
     if (rebuild) {
       overflowed = false;
+      // A waiting event may precede a dropped one, and would overwrite the newer value.
+      queuedEvents.addAndGet(-queue.drainTo(batch));
+      batch.removeIf(event -> !(event instanceof IndexEvent.Barrier));
       build();
     }
     for (IndexEvent event : batch) {

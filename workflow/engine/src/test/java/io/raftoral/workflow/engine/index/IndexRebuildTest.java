@@ -19,6 +19,19 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.Queue;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.Objects;
+import java.util.Collections;
+import java.util.function.Function;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.VariableCondition.Comparison;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.BranchPath;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -97,7 +110,42 @@ class IndexRebuildTest {
     assertThat(budget.hasRecovered(trimmed, runs)).isFalse();
   }
 
+  @Test
+  void eventsFromBeforeAnOverflowDoNotOverwriteTheRebuiltIndex() {
+    Queue<Runnable> whileIndexing = new ArrayDeque<>();
+    StateReader idle = new StateReader(keys, store);
+    List<String> names = List.of("status");
+    Function<String, List<String>> namesOfType =
+        _ -> {
+          Optional.ofNullable(whileIndexing.poll()).ifPresent(Runnable::run);
+          return names;
+        };
+    var fields = new SearchableFields(idle, namesOfType, names, Envelopes.NONE);
+    RunIndex inline = new RunIndex("n1", idle, fields, BUDGET_BYTES, 0, false);
+    var _ = inline.statistics(1, 0);
+    start(inline, Map.of("status", "paid"));
+    RunInfo run = Objects.requireNonNull(idle.info("w1"));
+    var author = new Outcome.Author(Epoch.NONE, 1);
+    var outdated = new Outcome.Assigned("status", new Result.Value(new byte[] {'0'}));
+    var entry = new Outcome.JournalEntry(1, author, 1, outdated, 1, Outcome.EntryTag.NONE);
+    var event =
+        new Applied.Advanced(run, BranchPath.MAIN, author, List.of(entry), idle.head(run).main());
+    Runnable overflow = () -> Collections.nCopies(200, event).forEach(inline::onApplied);
+    overflow.run();
+    whileIndexing.add(overflow);
+
+    RunSearch paid =
+        RunSearch.ALL.withFilter(RunFilter.ALL.where("status", Comparison.EQUAL, "\"paid\""));
+    for (int i = 0; i < 2; i++) {
+      assertThat(inline.search(paid, (_, _) -> null, false, () -> false).total()).isOne();
+    }
+  }
+
   private void start() {
+    start(index, Map.of());
+  }
+
+  private void start(RunIndex target, Map<String, String> headers) {
     int number = started.incrementAndGet();
     byte[] command =
         CommandCodec.encode(
@@ -108,10 +156,10 @@ class IndexRebuildTest {
                 1,
                 new byte[] {'1'},
                 RunInfo.Origin.NO_DEADLINE,
-                Map.of()));
+                headers));
     applier
         .apply(List.of(new Committed.Commands(number, 1, List.of(command))))
-        .forEach(index::onApplied);
+        .forEach(target::onApplied);
   }
 
   /**
