@@ -529,6 +529,10 @@ public final class TaskBoard {
     public void start(TaskExecution prepared, int slot, Epoch recordIn, Runnable onNews) {
       update(
           () -> {
+            if (state == State.ENDED) {
+              // The attempt was discarded or abandoned while its body prepared the input.
+              return;
+            }
             execution = prepared;
             ownerSlot = slot;
             epoch = recordIn;
