@@ -284,7 +284,7 @@ public final class SleepingRuns implements SleepScheduler {
 
   private void check() {
     if (!services.proposer().isLeader()) {
-      checking.set(false);
+      stopChecking();
     } else if (earliestWakeMs > services.clock().nowMs() + wakeAheadMs) {
       checking.set(false);
       scheduleCheck(0);
@@ -296,10 +296,18 @@ public final class SleepingRuns implements SleepScheduler {
     }
   }
 
+  private void stopChecking() {
+    checking.set(false);
+    // If this node has just become the leader, its activation has left the next check to this one.
+    if (services.proposer().isLeader()) {
+      scheduleCheck(0);
+    }
+  }
+
   /** Wakes the runs that are due. This reads the store, so it runs in the background. */
   private void wakeDue() {
     if (!services.proposer().isLeader()) {
-      checking.set(false);
+      stopChecking();
       return;
     }
     try {
