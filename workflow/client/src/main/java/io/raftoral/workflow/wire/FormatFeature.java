@@ -220,6 +220,9 @@ public enum FormatFeature {
   /** A held run that is restarted at the end of its journal stays cancelled. */
   HELD_CANCELLATIONS(Format.EIGHTH),
 
+  /** A cancellation that may end its own sender takes effect after the rest of its checkpoint. */
+  QUEUED_ANCESTOR_CANCELLATIONS(Format.EIGHTH),
+
   /** Triggers are deduplicated by request ID, and a backfill is buffered completely or refused. */
   EXACT_BACKFILLS(Format.EIGHTH);
 

@@ -9,10 +9,13 @@ import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import io.raftoral.workflow.wire.Schedule;
@@ -25,6 +28,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Queued child workflows and scheduled runs.
@@ -112,6 +117,78 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
       assertThat(queue(testCluster).running()).isZero();
       assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
     }
+  }
+
+  /** The cancellation ends the queued parent at once, which terminates the sender. */
+  @ParameterizedTest
+  @CsvSource({
+    "EDITION_2, parent, return",
+    "EDITION_2, w, return",
+    "EDITION_2, parent, continue",
+    "EDITION_2, parent, start",
+    "EDITION_2, parent, wait",
+    "THREADS, parent, return"
+  })
+  void aChildThatCancelsItsRequeuedParentEndsOnce(
+      RacingCluster.Rules rules, String target, String next) {
+    TestCluster cluster = cancelRequeuedParent(Format.NEWEST, rules, target, next);
+
+    assertThat(cluster.engine(1).status().openRuns()).isZero();
+    assertThat(cluster.engine(1).views().list(RunFilter.ALL).runs()).isEmpty();
+  }
+
+  @Test
+  void aChildThatEndedTwiceInAnOlderFormatExpires() {
+    TestCluster cluster =
+        cancelRequeuedParent(Format.SEVENTH, RacingCluster.Rules.EDITION_2, "parent", "return");
+
+    assertThat(cluster.engine(1).views().list(RunFilter.ALL).runs()).isEmpty();
+  }
+
+  /** Lets a child cancel {@code target} and do {@code next}, and the retention period pass. */
+  private static TestCluster cancelRequeuedParent(
+      int format, RacingCluster.Rules rules, String target, String next) {
+    WorkflowType<String, String> idle =
+        rules.type("idle", (context, _) -> context.receive("never", String.class));
+    WorkflowType<String, String> child =
+        rules.type(
+            "child",
+            (context, _) -> {
+              context.cancel(target, context.receive("go", String.class));
+              return switch (next) {
+                case "continue" -> context.continueAsNew("");
+                case "start" -> context.startChild(idle, "idle", "").result();
+                case "wait" -> context.receive("never", String.class);
+                default -> "";
+              };
+            });
+    WorkflowType<String, String> parent =
+        rules.type("parent", (context, _) -> context.startChild(child, "child", "").result());
+    WorkflowType<String, String> root =
+        rules.type(
+            (context, _) -> {
+              context.startChild(parent, "parent", "", QueueEntry.in(QUEUE));
+              context.sleep(Duration.ofSeconds(1));
+              return "";
+            });
+    TestCluster cluster =
+        TestCluster.unopened(1, config -> config.withRetentionMs(2_000), root, parent, child, idle);
+    cluster.node(1).format = format;
+    cluster.open().elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    assertAccepted(cluster, new Request.PutQueue(QUEUE, QueueLimits.NONE, false, "put"));
+    cluster.submit("w", "w", "\"\"");
+    cluster.advance(100);
+    assertAccepted(cluster, new Request.Cancel("child", "fail", "", true));
+    assertAccepted(cluster, new Request.ChangeQueue(QUEUE, Kind.PAUSE, "pause"));
+    assertAccepted(cluster, new Request.Restart("child", 0, 0, "restart"));
+    assertAccepted(cluster, new Request.Restart("parent", 1, 0, "restart"));
+
+    assertAccepted(cluster, new Request.Signal("child", "go", "go", json("\"fraud\""), false));
+    assertThat(cluster.describe(1, "parent").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    cluster.advance(5_000);
+    return cluster;
   }
 
   @Test

@@ -563,7 +563,7 @@ public final class Applier {
     RecordCodec.put(
         writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
     writer.events.add(new Applied.Advanced(run.info, c.branch(), c.author(), entries, head));
-    for (JournalEntry entry : entries) {
+    for (JournalEntry entry : CheckpointConflicts.inApplyOrder(writer, run, entries)) {
       applyOutcome(run, c, entry);
     }
   }

@@ -7,9 +7,12 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +45,40 @@ final class CheckpointConflicts {
       }
       default -> null;
     };
+  }
+
+  /** Moves cancellations that may end the run to the end: an ended run must not act any more. */
+  static List<JournalEntry> inApplyOrder(
+      StateWriter writer, OpenRun run, List<JournalEntry> entries) {
+    List<JournalEntry> ordered = entries;
+    for (JournalEntry entry : entries) {
+      if (entry.outcome() instanceof Outcome.MessageSent sent
+          && sent.isCancel()
+          && FormatFeature.QUEUED_ANCESTOR_CANCELLATIONS.isIn(writer.meta.format())
+          && reachesQueuedAncestor(writer, run, sent.workflowId())) {
+        ordered = new ArrayList<>(ordered);
+        ordered.remove(entry);
+        ordered.add(entry);
+      }
+    }
+    return ordered;
+  }
+
+  /**
+   * A restart can queue a run that has open children. A cancellation ends it at once, and closes
+   * them.
+   */
+  private static boolean reachesQueuedAncestor(StateWriter writer, OpenRun run, String targetId) {
+    boolean isAnyQueued = false;
+    OpenRun ancestor = writer.openParent(run.info);
+    for (int depth = 0; ancestor != null && depth < DeferredWork.MAX_ANCESTORS; depth++) {
+      isAnyQueued |= writer.isQueued(ancestor);
+      if (ancestor.info.workflowId().equals(targetId)) {
+        return isAnyQueued;
+      }
+      ancestor = writer.openParent(ancestor.info);
+    }
+    return false;
   }
 
   /** Drops the decision to end if the run has a message that the code did not consider. */

@@ -198,8 +198,13 @@ public final class ExpiryIndex {
    * the watermark can pass it.
    */
   private List<Long> deleteOrRetain(Command.RunRef run, Command.ExpireFinished command) {
+    RunInfo info = writer.info(run.slot(), run.run());
+    if (info == null) {
+      // Before format 8, a run that cancelled its queued parent could end, and be listed, twice.
+      return List.of();
+    }
     List<Long> removed =
-        isParentWorkflowOpen(Objects.requireNonNull(writer.info(run.slot(), run.run())))
+        isParentWorkflowOpen(info)
             ? List.of()
             : writer.deleteExpiredRuns(
                 new Command.RemoveFinished(
