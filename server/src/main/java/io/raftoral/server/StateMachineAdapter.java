@@ -612,7 +612,7 @@ final class StateMachineAdapter implements StateMachine {
     long flushed;
     try {
       flushed = application.flush().orElseThrow();
-    } catch (IOException | RuntimeException | Error e) {
+    } catch (Exception | Error e) {
       throw new RaftServerException(applicationName() + ".flush failed: " + e, e);
     }
     if (flushed != 0 && CommandApplier.indexOf(flushed) <= 0

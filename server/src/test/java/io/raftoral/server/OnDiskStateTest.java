@@ -8,6 +8,8 @@ import static io.raftoral.server.TestServers.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.platform.commons.util.ExceptionUtils;
+import java.sql.SQLException;
 import io.raftoral.node.NodeAssembly;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.message.HardState;
@@ -228,6 +230,30 @@ class OnDiskStateTest {
       foreign.sequence = 1L << 40;
       assertThat(failure(start(servers, "n1", foreign).submit(bytes("b"))))
           .hasMessageContaining("no command in the log has");
+    }
+  }
+
+  /** A second sync can succeed although the first one lost writes. */
+  @Test
+  void flushIsNotRetriedAfterAnUndeclaredCheckedException() throws IOException {
+    FileCounter machine =
+        new FileCounter(root.resolve("counter")) {
+          @Override
+          public OptionalLong flush() throws IOException {
+            if (calls.remove("apply")) {
+              throw ExceptionUtils.throwAsUncheckedException(new SQLException("sync failed"));
+            }
+            return super.flush();
+          }
+        };
+    try (TestServers servers = new TestServers(root, 1)) {
+      RaftServer server = start(servers, "n1", machine);
+      server.submit(bytes("a")).join();
+      failure(server.snapshot());
+      server.snapshot().handle((stored, failed) -> true).join();
+
+      assertThat(server.status().snapshotIndex()).isZero();
+      eventually().until(() -> !server.status().running());
     }
   }
 
