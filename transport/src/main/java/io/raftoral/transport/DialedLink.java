@@ -182,9 +182,13 @@ abstract class DialedLink {
         .connect(dialTarget.address())
         .addListener(
             future -> {
-              dialing = false;
-              if (!future.isSuccess()) {
+              if (future.isSuccess()) {
+                dialing = false;
+              } else if (loop.inEventLoop()) {
                 failed(LogText.reason(future.cause()), isRefusal(future.cause()));
+              } else {
+                // Netty calls on its global thread if the process has no file descriptor left.
+                loop.execute(() -> failed(LogText.reason(future.cause()), false));
               }
             });
   }
