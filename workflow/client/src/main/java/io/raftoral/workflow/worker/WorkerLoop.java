@@ -783,6 +783,10 @@ final class WorkerLoop implements Worker {
   private void onFinished(
       LeasedTask task, @Nullable Result result, Map<String, Long> counts, boolean declined) {
     running--;
+    if (task.progress == null && task.reportInFlight && !(result instanceof Result.Value)) {
+      // The heartbeat may be lost, and the next attempt resumes from its progress.
+      task.progress = task.sentProgress;
+    }
     TaskReport report =
         result == null
             ? TaskReport.release(task.id)

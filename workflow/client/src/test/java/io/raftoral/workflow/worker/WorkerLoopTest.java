@@ -30,11 +30,7 @@ class WorkerLoopTest {
             .handle(TaskType.of("mail", String.class, String.class), (input, effect) -> input)
             .start();
 
-    while (runtime.nowMs < 60_000) {
-      Timer next = runtime.timers.remove();
-      runtime.nowMs = next.dueMs();
-      next.action().run();
-    }
+    runtime.advanceTo(60_000);
 
     assertThat(runtime.reports)
         .usingRecursiveFieldByFieldElementComparator()
@@ -42,14 +38,59 @@ class WorkerLoopTest {
     assertThat(worker.running()).isZero();
   }
 
+  @Test
+  void aFailureCarriesTheProgressOfALostHeartbeat() {
+    List<Runnable> threads = new ArrayList<>();
+    CompletableFuture<Answer> heartbeat = new CompletableFuture<>();
+    ExhaustedRuntime runtime =
+        new ExhaustedRuntime() {
+          @Override
+          public Runnable spawn(Runnable task) {
+            threads.add(task);
+            return () -> {};
+          }
+
+          @Override
+          public CompletableFuture<Answer> send(String address, Request request, long timeoutMs) {
+            return nowMs > 0 && !heartbeat.isDone() ? heartbeat : super.send(address, request, timeoutMs);
+          }
+        };
+    new WorkerBuilder(() -> runtime, Envelopes.NONE)
+        .handle(
+            TaskType.of("mail", String.class, String.class),
+            (input, effect) -> {
+              effect.progress().report(7);
+              throw new IllegalStateException("the eighth mail failed");
+            })
+        .start();
+
+    runtime.nowMs = 200;
+    threads.getFirst().run();
+    heartbeat.completeExceptionally(new IllegalStateException("the connection broke"));
+    runtime.advanceTo(1_000);
+
+    assertThat(runtime.reports)
+        .filteredOn(TaskReport::isFinal)
+        .extracting(TaskReport::progress)
+        .containsExactly("7".getBytes(UTF_8));
+  }
+
   private record Timer(long dueMs, Runnable action) {}
 
   /** A process at its thread limit, whose node hands out two tasks. */
-  private static final class ExhaustedRuntime implements WorkerRuntime {
+  private static class ExhaustedRuntime implements WorkerRuntime {
     final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueMs));
     final List<TaskReport> reports = new ArrayList<>();
     long nowMs;
     private List<TaskExecution> waiting = List.of(execution("n1.a.1"), execution("n1.a.2"));
+
+    void advanceTo(long endMs) {
+      while (nowMs < endMs) {
+        Timer next = timers.remove();
+        nowMs = next.dueMs();
+        next.action().run();
+      }
+    }
 
     private static TaskExecution execution(String id) {
       EffectContext effect =
