@@ -86,7 +86,8 @@ final class ServerProcess implements ReplicaHost {
     String threadPrefix = "raftoral-" + settings.name();
     callbacks = new CallbackDispatcher(threadPrefix);
     events =
-        Workers.occasional(
+        new Workers(
+            1,
             MAX_QUEUED_EVENTS,
             Thread.ofPlatform().daemon().name(threadPrefix + "-listener").factory());
     snapshotThread =
@@ -112,6 +113,9 @@ final class ServerProcess implements ReplicaHost {
           assembly.open("snapshot files", new ServerFiles(storage.directory()), ServerFiles::close);
       // Closed after the driver, so that the last snapshot contains every applied command.
       assembly.open("snapshot thread", this, ServerProcess::finishSnapshots);
+      // Started now, so that the server survives if the process later reaches its thread limit.
+      snapshotThread.execute(() -> {});
+      events.prestartCoreThread();
       long session = new SecureRandom().nextLong();
       StateMachineAdapter state =
           new StateMachineAdapter(
@@ -165,6 +169,7 @@ final class ServerProcess implements ReplicaHost {
           "server " + settings.name() + " cannot start: " + e.getMessage(), e);
     } finally {
       if (started.complete(false)) {
+        events.shutdown();
         timer.shutdown();
         assembly.close();
       }
@@ -404,6 +409,7 @@ final class ServerProcess implements ReplicaHost {
         notifyListener(lastEvent);
       }
     } finally {
+      events.allowCoreThreadTimeOut(true);
       RUNNING.remove(this);
       closed.complete(true);
     }

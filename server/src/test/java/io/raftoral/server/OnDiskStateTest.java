@@ -8,8 +8,6 @@ import static io.raftoral.server.TestServers.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.platform.commons.util.ExceptionUtils;
-import java.sql.SQLException;
 import io.raftoral.node.NodeAssembly;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.message.HardState;
@@ -22,12 +20,14 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.platform.commons.util.ExceptionUtils;
 
 /** Tests a server whose state machine keeps its state in its own file. */
 class OnDiskStateTest {

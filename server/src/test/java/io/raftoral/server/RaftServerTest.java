@@ -11,7 +11,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.raftoral.proto.log.Workers;
 import io.raftoral.server.NotAppliedException.Reason;
+import io.raftoral.transport.testing.ThreadLimit;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -54,6 +56,27 @@ class RaftServerTest {
       assertNotApplied(
           second.submit("id", bytes("other")), Reason.INVALID_REQUEST, "different command");
       assertThat(contents(second)).isEqualTo("a," + "b".repeat(2000) + ",c");
+    }
+  }
+
+  @Test
+  void eventsAndSnapshotsNeedNoNewThread() {
+    try (TestServers servers = new TestServers(root, 2);
+        ThreadLimit events = new ThreadLimit();
+        ThreadLimit snapshots = new ThreadLimit()) {
+      RaftServer server = servers.start("n1");
+      events.reachIn(Workers.class);
+      snapshots.reachIn(SnapshotJobs.class);
+      servers.start("n2");
+      eventually()
+          .until(
+              () ->
+                  !server.status().running()
+                      || servers.events.stream().anyMatch(event -> event.startsWith("n1 sees")));
+
+      server.submit(bytes("a")).join();
+      server.snapshot().join();
+      assertThat(server.status().snapshotIndex()).isPositive();
     }
   }
 

@@ -52,7 +52,9 @@ class WorkerLoopTest {
 
           @Override
           public CompletableFuture<Answer> send(String address, Request request, long timeoutMs) {
-            return nowMs > 0 && !heartbeat.isDone() ? heartbeat : super.send(address, request, timeoutMs);
+            return nowMs > 0 && !heartbeat.isDone()
+                ? heartbeat
+                : super.send(address, request, timeoutMs);
           }
         };
     new WorkerBuilder(() -> runtime, Envelopes.NONE)

@@ -35,8 +35,12 @@ final class ListenerThread implements NodeListener, AutoCloseable {
   ListenerThread(String node, NodeListener listener) {
     this.listener = listener;
     thread =
-        Workers.occasional(
-            MAX_QUEUED_EVENTS, Thread.ofPlatform().daemon().name(node + "-listener").factory());
+        new Workers(
+            1, MAX_QUEUED_EVENTS, Thread.ofPlatform().daemon().name(node + "-listener").factory());
+    if (!listener.equals(NONE)) {
+      // Starting it for an event would fail the node while the process is at its thread limit.
+      thread.prestartCoreThread();
+    }
   }
 
   @Override

@@ -98,11 +98,12 @@ final class RunningNode implements RaftoralNode, MetricsSource {
 
   private RunningNode(
       NodeSettings settings,
+      ListenerThread listener,
       NodeEnvironment environment,
       ConsoleProvider.@Nullable Console console) {
     this.settings = settings;
     this.console = console;
-    listener = new ListenerThread(settings.name(), settings.listener());
+    this.listener = listener;
     CompletableFuture<RunningNode> started = new CompletableFuture<>();
     String consoleUrl = console == null ? null : console.url();
     components =
@@ -150,7 +151,14 @@ final class RunningNode implements RaftoralNode, MetricsSource {
       NodeSettings settings,
       NodeEnvironment environment,
       ConsoleProvider.@Nullable Console console) {
-    RunningNode node = new RunningNode(settings, environment, console);
+    ListenerThread listener = new ListenerThread(settings.name(), settings.listener());
+    RunningNode node;
+    try {
+      node = new RunningNode(settings, listener, environment, console);
+    } catch (RuntimeException | Error e) {
+      listener.close();
+      throw e;
+    }
     if (settings.tls() != null && settings.accessFile() == null) {
       log.warn(
           "Node {} has no access file, so every client certificate has full access to its port."

@@ -3,6 +3,7 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.transport.testing.ThreadLimit;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunProblem;
 import java.io.IOException;
@@ -21,6 +22,23 @@ class ListenerThreadTest {
       new RunProblem(RunProblem.Kind.STUCK, "stuck", 0, "", "", "", List.of());
 
   private final List<Long> terms = new CopyOnWriteArrayList<>();
+
+  @Test
+  void anEventNeedsNoNewThread() {
+    NodeListener listener =
+        new NodeListener() {
+          @Override
+          public void activated(String node, long term) {
+            terms.add(term);
+          }
+        };
+    try (ThreadLimit limit = new ThreadLimit();
+        ListenerThread thread = new ListenerThread("n1", listener)) {
+      limit.reachIn(ListenerThread.class);
+      CompletableFuture.runAsync(() -> thread.activated("n1", 1), Runnable::run).join();
+      await().until(() -> terms.equals(List.of(1L)));
+    }
+  }
 
   @Test
   void aBlockedListenerDelaysNothingAndLaterReceivesAllEventsInOrder() {
