@@ -116,7 +116,7 @@ final class NodeAudit {
         writer == null
             ? logAndExecute.get()
             : CompletableFuture.completedFuture(logAndExecute)
-                .thenComposeAsync(Supplier::get, writer);
+                .thenComposeAsync(Supplier::get, task -> enqueue(writer, task, cost));
     Futures.whenDone(
         answer,
         done -> {
@@ -126,6 +126,15 @@ final class NodeAudit {
         },
         failure -> refusalLog.warn("{}: failed", entry, failure));
     return answer;
+  }
+
+  private void enqueue(Executor executor, Runnable task, int cost) {
+    try {
+      executor.execute(task);
+    } catch (OutOfMemoryError noThread) {
+      capacity.release(cost);
+      throw noThread;
+    }
   }
 
   private @Nullable Logger loggerOf(Request request) {

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.ClientProvider.RefusalDetail;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -258,6 +260,27 @@ class NodeAccessTest extends RequestServerFixture {
     assertThat(waiting).isCompleted();
     assertThat(entries()).hasSize(1);
     assertThat(send(client("operator"), call, half)).isNotDone();
+  }
+
+  @Test
+  void aRequestThatGetsNoAuditThreadUsesNoCapacity() {
+    AtomicBoolean exhausted = new AtomicBoolean(true);
+    access =
+        access(
+            file,
+            task -> {
+              if (exhausted.getAndSet(false)) {
+                throw new OutOfMemoryError("unable to create native thread");
+              }
+              task.run();
+            });
+    ClientCodec.Call call = new ClientCodec.Call(START, false);
+    int half = NodeAudit.MAX_WAITING_BYTES / 2;
+    assertThat(catchThrowable(() -> send(client("operator"), call, half).join()))
+        .hasMessageContaining("native thread");
+
+    send(client("operator"), call, half).join();
+    assertThat(executed).containsExactly(START);
   }
 
   @Test
