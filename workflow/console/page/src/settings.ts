@@ -44,6 +44,13 @@ export function applySettings(): void {
   show();
 }
 
+// Otherwise the next change in this tab would overwrite what another tab has saved.
+addEventListener('storage', () => {
+  current = read();
+  show();
+  listeners.forEach(listener => listener());
+});
+
 export function change(changed: Partial<Settings>): void {
   current = { ...current, ...changed };
   try {

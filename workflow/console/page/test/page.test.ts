@@ -850,6 +850,30 @@ task('Selecting all runs of a frozen list selects no hidden run', async page => 
   assert.equal(await page.locator('.batch-bar strong').textContent(), '1 selected');
 });
 
+task('The default reason for ending a run omits its error, which may be decrypted', async page => {
+  const activity = { branch: '', kind: 'retry', name: 'charge', lastError: 'java.io.IOException: card 4242 was declined' };
+  await override(page, /runs\/order-42\?/, () => ({ activity }));
+  await page.goto(double.url + '#/run/order-42');
+  for (const name of ['Cancel…', 'Terminate…']) {
+    await page.getByRole('button', { name }).click();
+    assert.equal(await page.getByLabel('Reason').inputValue(), 'while retrying charge');
+    await page.getByRole('button', { name: 'Dismiss' }).click();
+  }
+});
+
+task('Changing a setting keeps a view that another tab has saved', async page => {
+  const views = [{ name: 'Failed', address: '#/runs?status=FAILED' }];
+  await page.getByRole('button', { name: /^Theme/ }).waitFor();
+  await page.evaluate(saved => {
+    localStorage.setItem('raftoral.settings', saved);
+    dispatchEvent(new StorageEvent('storage', { key: 'raftoral.settings' }));
+  }, JSON.stringify({ views }));
+  await page.getByRole('button', { name: /^Theme/ }).click();
+  const stored = await page.evaluate(() => localStorage.getItem('raftoral.settings'));
+  await page.evaluate(() => localStorage.clear());
+  assert.deepEqual((JSON.parse(stored!) as { views: unknown }).views, views);
+});
+
 task('A group is selected by a value of its own type', async page => {
   const { runs } = (await (await page.request.get(double.url + 'api/v1/runs')).json()) as { runs: object[] };
   for (const value of [42, '42', true]) {

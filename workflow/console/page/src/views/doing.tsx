@@ -26,10 +26,9 @@ const WORDS: Record<string, string> = {
 
 const MOST = 20;
 
-/** Describes an activity, as the default reason for ending a run. */
+/** Describes an activity, as the default reason for ending a run. It omits the error, because reasons are stored unencrypted. */
 export function inWords(doing: Doing): string {
-  const error = doing.lastError ?? '';
-  return error !== '' ? briefError(error) : 'while ' + (WORDS[doing.kind] ?? doing.kind) + (doing.name === '' ? '' : ' ' + doing.name);
+  return 'while ' + (WORDS[doing.kind] ?? doing.kind) + (doing.name === '' ? '' : ' ' + doing.name);
 }
 
 /** Shows a branch's current activity on one line. */
