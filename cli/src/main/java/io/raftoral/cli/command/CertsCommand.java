@@ -104,6 +104,10 @@ public final class CertsCommand implements Callable<Integer> {
               : DevelopmentAuthority.create(
                   out, "Raftoral development authority of " + cluster, lifetime.multipliedBy(10));
       checkExpiry(authority.expiry());
+      if (!holders.isEmpty() && cluster.equals(DEFAULT_CLUSTER) && hasClientOfAnotherCluster()) {
+        screen.err().println("raftoral: warning: these certificates are for the default cluster, unlike the existing"
+ + " client.pem; if that is unintended, repeat this command with --cluster NAME");
+      }
       screen.line((exists ? "using the existing CA " : "created the CA ") + out.resolve("ca.pem"));
       for (CertificateIdentity holder : holders) {
         TlsFiles files = authority.issue(holder, lifetime);

@@ -155,6 +155,15 @@ class TlsCommandsTest {
   }
 
   @Test
+  void aRenewalWarnsIfItOmitsTheClusterName() {
+    assertThat(CommandResult.of("certs", "--out=" + certs, "--nodes=n1").err()).isEmpty();
+    generateCertificates(certs, "--cluster", "shop");
+    CommandResult renewal = CommandResult.of("certs", "--out=" + certs, "--nodes=n1");
+    assertThat(renewal.err()).contains("--cluster");
+    assertThat(renewal.exitCode()).isZero();
+  }
+
+  @Test
   void aConsoleCertificateDoesNotMoveTheClientToTheDefaultCluster() throws Exception {
     for (String cluster : new String[] {"raftoral", "shop"}) {
       generateCertificates(certs, "--cluster", cluster);
