@@ -105,8 +105,11 @@ public final class CertsCommand implements Callable<Integer> {
                   out, "Raftoral development authority of " + cluster, lifetime.multipliedBy(10));
       checkExpiry(authority.expiry());
       if (!holders.isEmpty() && cluster.equals(DEFAULT_CLUSTER) && hasClientOfAnotherCluster()) {
-        screen.err().println("raftoral: warning: these certificates are for the default cluster, unlike the existing"
- + " client.pem; if that is unintended, repeat this command with --cluster NAME");
+        screen
+            .err()
+            .println(
+                "raftoral: warning: these certificates are for the default cluster, unlike the existing"
+                    + " client.pem; if that is unintended, repeat this command with --cluster NAME");
       }
       screen.line((exists ? "using the existing CA " : "created the CA ") + out.resolve("ca.pem"));
       for (CertificateIdentity holder : holders) {

@@ -6,9 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Scheduling;
@@ -76,6 +79,42 @@ class RecoveryCommandsTest {
     return "";
   }
 
+  private final WorkflowType<String, String> payment =
+      WorkflowType.of("payment", 1, String.class, String.class, this::pay).withEdition(2);
+
+  private String pay(WorkflowContext context, String id) {
+    if (id.equals("parent")) {
+      return context.startChild(order, "child", "child").result();
+    }
+    return context
+        .sideEffect(
+            "pay",
+            String.class,
+            effect -> {
+              if (effect.attempt() == 1) {
+                throw new IllegalStateException("unavailable");
+              }
+              return "paid";
+            })
+        .withRetry(RetryPolicy.exponential(2, Duration.ofHours(1)))
+        .call();
+  }
+
+  private static void awaitActivity(RaftoralClient client, String id, String kind) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () ->
+                assertThat(client.describe(id).activities())
+                    .anyMatch(each -> each.kind().equals(kind)));
+  }
+
+  private static RunStatus awaitEnd(RaftoralClient client, String id) {
+    return await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> client.describe(id).summary().status(), RunStatus::ended);
+  }
+
   private String fork(WorkflowContext context, String id) {
     Callable<String> done = () -> book(context, id + " kept");
     Callable<String> waiting = () -> book(context, id + " " + context.receive("go", String.class));
@@ -108,6 +147,10 @@ class RecoveryCommandsTest {
   }
 
   private RaftoralNode start(String data) {
+    return builder(data).start();
+  }
+
+  private NodeBuilder builder(String data) {
     return Raftoral.node("n1")
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
@@ -116,7 +159,7 @@ class RecoveryCommandsTest {
         .register(CHARGE)
         .register(parallel)
         .register(order)
-        .start();
+        .register(payment);
   }
 
   private CommandResult restore(String data, String... flags) {
@@ -349,6 +392,52 @@ class RecoveryCommandsTest {
               "skip refunded",
               "twice refunded",
               "rewound shipped");
+    }
+  }
+
+  @Test
+  void resolvingARunKeepsTheDecisionsOfOperators() {
+    List<String> ids = List.of("failed", "retried", "parent", "child");
+    try (RaftoralNode node = start("old")) {
+      for (String id : ids.subList(0, 3)) {
+        node.client().start(payment, id, id);
+        awaitActivity(node.client(), id, id.equals("parent") ? "child" : "retry");
+      }
+      node.client().backup(directory.resolve("backup"), false);
+    }
+    assertThat(restore("held", "--hold").exitCode()).isZero();
+    try (RaftoralNode node = start("held")) {
+      RaftoralClient client = node.client();
+      client.recovery().resumeExcept(ids);
+      client.failStep("failed", "pay");
+      client.retryStep("retried", "pay");
+      client.cancel("parent", "unwanted", "cancel");
+      client.signal("child", "refund", "refund", "\"\"");
+
+      ids.forEach(id -> assertThat(recovery(node, "resolve", "--redo", id).exitCode()).isZero());
+
+      assertThat(awaitEnd(client, "parent")).isEqualTo(RunStatus.CANCELLED);
+      assertThat(ledger).containsExactly("child refunded");
+      assertThat(awaitEnd(client, "failed")).isEqualTo(RunStatus.FAILED);
+      assertThat(awaitEnd(client, "retried")).isEqualTo(RunStatus.COMPLETED);
+    }
+  }
+
+  @Test
+  void resolvingARunKeepsAStartDelayThatHasNotBegun() {
+    try (RaftoralNode node = builder("old").safeMode(true).start()) {
+      StartOptions options = StartOptions.DEFAULT.withDelay(Duration.ofDays(7));
+      node.client().start(order, "a", "a", options.withTimeout(Duration.ofMillis(1)));
+      node.client().backup(directory.resolve("backup"), false);
+    }
+    assertThat(restore("held", "--hold").exitCode()).isZero();
+    try (RaftoralNode node = start("held")) {
+      node.client().recovery().resumeExcept(List.of("a"));
+
+      assertThat(recovery(node, "resolve", "--redo", "a").exitCode()).isZero();
+
+      awaitActivity(node.client(), "a", "timer");
+      assertThat(node.client().describe("a").previous()).isPositive();
     }
   }
 

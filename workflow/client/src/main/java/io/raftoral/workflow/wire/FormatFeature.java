@@ -217,7 +217,10 @@ public enum FormatFeature {
   /** An outbox start is deduplicated by the ID in its {@link RequestIdHeader}. */
   OUTBOX_REQUEST_IDS(Format.EIGHTH),
 
-  /** A held run that is restarted at the end of its journal stays cancelled. */
+  /**
+   * A held run that is restarted at the end of its journal keeps its cancellation, step decisions
+   * and start delay.
+   */
   HELD_CANCELLATIONS(Format.EIGHTH),
 
   /** A cancellation that may end its own sender takes effect after the rest of its checkpoint. */

@@ -69,9 +69,9 @@ final class RunTimeouts {
    * left of a start delay has passed.
    */
   long restartDeadlineMs(Origin origin, Command.Restart restart) {
-    long delayLeftMs = 0;
     List<ByteString> main =
         origin.delayMs() == 0 ? List.of() : restart.prefixes().getFirst().outcomes();
+    long delayLeftMs = main.isEmpty() ? origin.delayMs() : 0;
     if (!main.isEmpty() && OutcomeCodec.decode(main.getFirst()) instanceof Outcome.TimerSet delay) {
       delayLeftMs = Math.max(0, delay.deadlineMs() - writer.clockMs());
     }

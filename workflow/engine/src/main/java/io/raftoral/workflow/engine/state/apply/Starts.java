@@ -366,9 +366,10 @@ final class Starts {
             .withReencryptedStartInput(
                 source.origin().startInput() == null ? r.input() : r.startInput())
             // The start delay is the first journal position, so it applies only if any position is
-            // copied.
+            // copied, or a held run has yet to reach it.
             .withDelayMs(
-                r.prefixes().stream().allMatch(prefix -> prefix.outcomes().isEmpty())
+                heldRequests == null
+                        && r.prefixes().stream().allMatch(prefix -> prefix.outcomes().isEmpty())
                     ? 0
                     : source.origin().delayMs());
     // A dispatched run passes its queue permit to the new run; otherwise the new run is enqueued
@@ -395,7 +396,7 @@ final class Starts {
     }
     if (heldRequests != null) {
       // The cancellation has already reached the children.
-      run.asks(run.asks().withCancellationOf(heldRequests));
+      run.asks(run.asks().withCancellationOf(heldRequests).withSteps(heldRequests.steps()));
     }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
