@@ -194,11 +194,6 @@ final class NodeKiller {
     return finished;
   }
 
-  /** Returns the number of strikes so far. */
-  synchronized int strikes() {
-    return strikes;
-  }
-
   /** Waits for {@code count} strikes, or for the last one. */
   synchronized void awaitStrikes(int count) throws InterruptedException {
     while (strikes < count && !finished) {

@@ -58,11 +58,6 @@ public interface WalDirectory {
     void close() throws IOException;
   }
 
-  /** A directory of the file system. */
-  static WalDirectory of(Path directory) {
-    return of(directory, true);
-  }
-
   /**
    * Returns a directory on the real file system.
    *

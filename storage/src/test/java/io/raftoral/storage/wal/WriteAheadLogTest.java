@@ -35,7 +35,7 @@ class WriteAheadLogTest {
   private static List<String> read(Path directory, long after) throws IOException {
     List<String> records = new ArrayList<>();
     WriteAheadLog.read(
-        WalDirectory.of(directory),
+        WalDirectory.of(directory, true),
         "store",
         after,
         (sequence, place, payload) -> records.add(new String(payload, UTF_8)));
@@ -45,7 +45,7 @@ class WriteAheadLogTest {
   private Path createLogWith(String... records) throws IOException {
     Path directory = temporary.resolve("wal");
     try (WriteAheadLog log =
-        WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, () -> {})) {
+        WriteAheadLog.create(WalDirectory.of(directory, true), "store", LIMITS, () -> {})) {
       for (String record : records) {
         append(log, record);
         log.sync();
@@ -70,7 +70,7 @@ class WriteAheadLogTest {
     WriteAheadLog[] self = new WriteAheadLog[1];
     try (WriteAheadLog log =
         WriteAheadLog.create(
-            WalDirectory.of(directory), "store", LIMITS, () -> ended.add(self[0].last()))) {
+            WalDirectory.of(directory, true), "store", LIMITS, () -> ended.add(self[0].last()))) {
       self[0] = log;
       for (int i = 1; i <= 1_000; i++) {
         append(log, "record %04d ".formatted(i).repeat(40));
@@ -94,7 +94,7 @@ class WriteAheadLogTest {
     CountDownLatch ended = new CountDownLatch(3);
     Path directory = temporary.resolve("wal");
     try (WriteAheadLog log =
-        WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, ended::countDown)) {
+        WriteAheadLog.create(WalDirectory.of(directory, true), "store", LIMITS, ended::countDown)) {
       for (int i = 0; i < 4; i++) {
         append(log, "x".repeat(16 << 10));
       }

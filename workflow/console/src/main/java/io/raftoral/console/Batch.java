@@ -71,10 +71,6 @@ final class Batch {
     endedAt = stored.changedAt();
   }
 
-  String key() {
-    return head.key();
-  }
-
   String id() {
     return head.batch();
   }

@@ -175,11 +175,6 @@ public final class World {
     return intruded;
   }
 
-  /** Returns the number of queued events, including cancelled ones. */
-  public int pending() {
-    return queue.size();
-  }
-
   /** A scheduled event. */
   public static final class Event implements Comparable<Event> {
     private final long timeNanos;

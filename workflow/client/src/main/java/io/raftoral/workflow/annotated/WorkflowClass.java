@@ -94,11 +94,6 @@ final class WorkflowClass {
     return arguments;
   }
 
-  /** Returns the workflow's name and version, for messages. */
-  public String shown() {
-    return shape.name() + " version " + shape.version();
-  }
-
   /** What the entry method returns. */
   ReturnValue returned() {
     return returned;

@@ -145,17 +145,11 @@ public final class ExceptionFields {
   }
 
   /**
-   * Returns an exception with this message and these fields, or null if its class does not allow
-   * that.
+   * Returns an exception with this message and these fields, decoded with a run's codec, or null if
+   * its class does not allow that.
    *
    * @throws RestrictedJvmException if the class allows it, but this JVM's options do not
    */
-  public static @Nullable Exception make(
-      Class<? extends Exception> type, String message, Map<String, String> json) {
-    return make(type, message, json, PAYLOADS);
-  }
-
-  /** Like {@link #make(Class, String, Map)}, but decodes the fields with a run's codec. */
   public static @Nullable Exception make(
       Class<? extends Exception> type,
       @Nullable String message,

@@ -80,7 +80,9 @@ class ExceptionStreamTest {
 
   @Test
   void serializationHooksDoNotRun() {
-    assertThat(ExceptionFields.make(Replaced.class, "m", ExceptionFields.of(new Replaced(51))))
+    assertThat(
+            ExceptionFields.make(
+                Replaced.class, "m", ExceptionFields.of(new Replaced(51)), Payloads.of(2)))
         .hasFieldOrPropertyWithValue("code", 51);
   }
 }

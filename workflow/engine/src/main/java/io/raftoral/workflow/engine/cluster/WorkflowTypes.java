@@ -198,11 +198,6 @@ public final class WorkflowTypes {
         .toList();
   }
 
-  /** Returns the type versions for which this node selects the cooperative scheduler. */
-  public List<TypeVersion> cooperative() {
-    return cooperative;
-  }
-
   /** Returns the {@link TypeTrait} entries that a node with this newest format announces. */
   public Stream<TypeVersion> traitAnnouncements(int format) {
     return Stream.concat(

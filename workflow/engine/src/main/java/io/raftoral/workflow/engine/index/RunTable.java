@@ -46,20 +46,7 @@ final class RunTable {
       String failure,
       Map<String, String> values,
       int version,
-      String release) {
-    /** Creates a row without a failure or searchable values. */
-    Row(
-        long run,
-        int slot,
-        String id,
-        String type,
-        long startedMs,
-        long parent,
-        RunStatus status,
-        long endedMs) {
-      this(run, slot, id, type, startedMs, parent, status, endedMs, "", Map.of(), 1, "");
-    }
-  }
+      String release) {}
 
   private long[] runs = new long[64];
   private long[] startedMs = new long[64];

@@ -32,10 +32,6 @@ final class ValueDictionary {
   /** An open-addressing hash table of value numbers, at most two thirds full. */
   private int[] buckets = new int[64];
 
-  int size() {
-    return size;
-  }
-
   /** The heap size of the dictionary. */
   long heapBytes() {
     return bytes.length + (long) Integer.BYTES * (ends.length + buckets.length);

@@ -80,13 +80,8 @@ public final class Waits {
     boolean contains(String workflowId, long run);
   }
 
-  public Waits(StateReader reader, AwakeRuns awake) {
-    this(reader, awake, new WorkflowTypes(List.of()), watch -> Answer.unknown(watch.workflowId()));
-  }
-
   /**
-   * Also reports the result types of the given workflow types, and serves watches from {@code
-   * pages}.
+   * Reports the result types of the given workflow types, and serves watches from {@code pages}.
    */
   public Waits(
       StateReader reader,

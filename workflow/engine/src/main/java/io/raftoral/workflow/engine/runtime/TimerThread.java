@@ -81,10 +81,6 @@ public final class TimerThread implements AutoCloseable {
     return failure;
   }
 
-  public boolean isClosed() {
-    return closed;
-  }
-
   private long nowNanos() {
     return System.nanoTime() - originNanos;
   }

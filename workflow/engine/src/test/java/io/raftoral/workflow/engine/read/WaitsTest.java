@@ -6,10 +6,13 @@ import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -56,7 +59,12 @@ class WaitsTest {
   void theEndOfAnEarlierRunDoesNotCompleteTheWait() {
     StateReader emptyState =
         new StateReader(new KeyLayout(1), new MemoryStateStore(new MemoryDisk()));
-    Waits waits = new Waits(emptyState, (id, run) -> false);
+    Waits waits =
+        new Waits(
+            emptyState,
+            (id, run) -> false,
+            new WorkflowTypes(List.of()),
+            watch -> Answer.unknown(watch.workflowId()));
     CompletableFuture<RunEnd> second = waits.awaitEnd("a", 2);
     CompletableFuture<RunEnd> other = waits.awaitEnd("aa");
     waits.onRunEnded(

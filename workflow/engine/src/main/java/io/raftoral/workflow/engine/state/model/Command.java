@@ -97,12 +97,6 @@ public sealed interface Command {
       this(start, requestId, reuse, signal, value, strict, queue, false, false);
     }
 
-    /** Creates a start without a queue, with a signal that is not strict. */
-    public StartWithOptions(
-        Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
-      this(start, requestId, reuse, signal, value, false, null);
-    }
-
     @Override
     public long timeMs() {
       return start.timeMs();

@@ -204,11 +204,6 @@ public final class OpenRun implements StepCodec.RunCounters {
     return wakeMs != RunHead.AWAKE;
   }
 
-  /** The time at which a sleeping run is to be woken. */
-  long wakeMs() {
-    return wakeMs;
-  }
-
   void sleep(long untilMs, List<RunActivity> waitsFor) {
     wakeMs = untilMs;
     activities = waitsFor;
