@@ -17,9 +17,9 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
+@Tag("quick")
 @TestPropertySource(properties = "raftoral.payload-store.directory=only-in-production")
 @WorkflowTest(resetRuns = true, simulateInterceptors = true)
-@Tag("quick")
 class WorkflowSliceTest {
   @MockitoBean private Bank bank;
   @Autowired private RaftoralClient client;
