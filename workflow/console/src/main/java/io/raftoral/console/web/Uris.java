@@ -34,6 +34,10 @@ public final class Uris {
       if (!pair.isEmpty()) {
         int equals = pair.indexOf('=');
         String name = decode(equals < 0 ? pair : pair.substring(0, equals), true);
+        if (equals < 0 && name.equals("dryRun")) {
+          // As an empty value it would count as absent, and the action would be executed.
+          throw ProblemException.badRequest("dryRun has no value; use dryRun=true or dryRun=false");
+        }
         parameters
             .computeIfAbsent(name, _ -> new ArrayList<>())
             .add(equals < 0 ? "" : decode(pair.substring(equals + 1), true));

@@ -80,6 +80,17 @@ class RouterTest {
   }
 
   @Test
+  void aDryRunWithoutAValueIsRefused() {
+    String target = "/api/runs/a/cancel?dryRun";
+    assertThat(openRouter.handle(request("POST", target)).status()).isEqualTo(400);
+    assertThat(changes).hasValue(0);
+
+    // A script may expand an unset variable, which has always meant false.
+    assertThat(openRouter.handle(request("POST", target + "=")).status()).isEqualTo(200);
+    assertThat(changes).hasValue(1);
+  }
+
+  @Test
   void loopbackRequestsNeedNoAuthentication() {
     assertThat(openRouter.handle(request("GET", "/api/runs/a%2Fb%20c")).status()).isEqualTo(200);
     assertThat(text(openRouter.handle(request("GET", "/api/runs/a%2Fb%20c")))).contains("a/b c");
