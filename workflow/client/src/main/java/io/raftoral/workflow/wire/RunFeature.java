@@ -196,7 +196,10 @@ public enum RunFeature {
   /** Replay decrypts the reason why a completion's response was unreadable. */
   DECRYPTED_COMPLETION_ERRORS(Format.EIGHTH, Scope.JOURNAL),
 
-  /** A LangChain4j agent throws if its model repeats a tool whose outcome is unknown. */
+  /**
+   * A LangChain4j agent throws if its model repeats a tool whose outcome is unknown, or a call
+   * whose result was too large to record.
+   */
   REJECTED_TOOL_REPETITIONS(Format.EIGHTH, Scope.JOURNAL),
 
   /** A version marker or an update's rejection can follow the out-of-turn entries of its turn. */
