@@ -67,8 +67,6 @@ final class LostState {
   private static final Set<Class<?>> ORDERED =
       Set.of(LinkedHashSet.class, LinkedHashMap.class, SequencedSet.class, SequencedMap.class);
 
-  private static final Set<Class<?>> ORDERED_SETS = Set.of(LinkedHashSet.class, SequencedSet.class);
-
   /** The declared types other than {@code Object} whose class is guessed from the JSON. */
   private static final Set<Class<?>> GENERAL = Set.of(Number.class, Serializable.class);
 
@@ -110,6 +108,9 @@ final class LostState {
   private final Payloads payloads;
   private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
   private int depth;
+
+  /** The depth of the value whose type is {@link #declared}. */
+  private int declaredDepth;
 
   /** The declared type of the field or root value that is being compared. */
   private @Nullable Type declared;
@@ -270,6 +271,15 @@ final class LostState {
     };
   }
 
+  /** Whether the current container is ordered by its own declaration, and not by {@link HashOrder}. */
+  private boolean isDeclaredOrdered() {
+    JavaType type = Mappers.EIGHTH.constructType(declared);
+    for (int level = declaredDepth; level < depth && type != null; level++) {
+      type = type.getContentType();
+    }
+    return type == null || ORDERED.contains(type.getRawClass());
+  }
+
   private static List<String> keys(@Nullable Object container) {
     return (container instanceof Map<?, ?> map ? map.keySet() : container) instanceof Set<?> keys
         ? keys.stream().map(LostState::text).toList()
@@ -303,9 +313,12 @@ final class LostState {
   private @Nullable String compareAs(
       Type type, @Nullable Object value, @Nullable Object copy, Supplier<String> problem) {
     Type enclosing = declared;
+    int enclosingDepth = declaredDepth;
     declared = type;
+    declaredDepth = depth + 1;
     String found = compare(value, copy, problem);
     declared = enclosing;
+    declaredDepth = enclosingDepth;
     return found;
   }
 
@@ -331,8 +344,7 @@ final class LostState {
         return compareObjects(value, copy, problem);
       }
       if ((value instanceof SequencedSet || value instanceof SequencedMap)
-          && mentions(
-              declared, payloads.isEighth() && value instanceof Set ? ORDERED_SETS : ORDERED)
+          && mentions(declared, ORDERED) && (!payloads.isEighth() || isDeclaredOrdered())
           && !keys(value).equals(keys(copy))) {
         return problem
             .get()

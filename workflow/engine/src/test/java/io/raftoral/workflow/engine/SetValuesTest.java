@@ -175,6 +175,23 @@ class SetValuesTest {
     assertThat(copy(CODEC, copy)).isEqualTo(copy);
   }
 
+  @SuppressWarnings("NonApiType")
+  record Rota(HashMap<DayOfWeek, LinkedHashMap<String, Integer>> shifts) {}
+
+  @Test
+  void onlyTheContainerThatIsDeclaredOrderedMustKeepItsOrder() {
+    for (Payloads codec : List.of(OLDER, CODEC)) {
+      Rota rota = copy(codec, new Rota(new HashMap<>()));
+      LinkedHashMap<String, Integer> monday = new LinkedHashMap<>(Map.of("b", 1));
+      rota.shifts.put(DayOfWeek.SUNDAY, new LinkedHashMap<>());
+      rota.shifts.put(DayOfWeek.MONDAY, monday);
+      assertThat(copy(codec, rota)).isEqualTo(rota);
+
+      monday.put("a", 2);
+      assertThatThrownBy(() -> copy(codec, rota)).hasMessageContaining("loses its insertion order");
+    }
+  }
+
   record Jobs(Set<Job> jobs) {}
 
   @Test
