@@ -1,10 +1,12 @@
 package io.raftoral.workflow.weave;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
@@ -16,7 +18,7 @@ import java.util.stream.Stream;
 
 /** Resolves the type variables in the result types of side effects. */
 public final class ResultTypes {
-  /** A class is replaced by {@code Object} if that decodes it too, or if nothing can decode it. */
+  /** A class is replaced by {@code Object} if that decodes it too, or if it cannot hold every result. */
   private static final ClassValue<Class<?>> DECODED_AS =
       new ClassValue<>() {
         @Override
@@ -25,13 +27,21 @@ public final class ResultTypes {
               Stream.of(String.class, Integer.class, ArrayList.class, LinkedHashMap.class)
                   .anyMatch(type::isAssignableFrom);
           Class<?> boxed = MethodType.methodType(type).wrap().returnType();
-          return isUntyped || !Payloads.of(Format.EIGHTH).roundTrip(boxed).isEmpty()
+          return isUntyped || !keepsSubclasses(boxed) || !Payloads.of(Format.EIGHTH).roundTrip(boxed).isEmpty()
               ? Object.class
               : boxed;
         }
       };
 
   private ResultTypes() {}
+
+  /** Released programs may ignore or forward a subclass, which an open class would refuse. */
+  private static boolean keepsSubclasses(Class<?> type) {
+    return Modifier.isFinal(type.getModifiers())
+        || type.isSealed()
+        || type.isAnnotationPresent(JsonTypeInfo.class)
+        || (type.getClassLoader() == null && !Modifier.isAbstract(type.getModifiers()));
+  }
 
   /** Returns the result type of a call. The operands are any receiver, and then the arguments. */
   static Type of(Method effect, Object[] operands) {

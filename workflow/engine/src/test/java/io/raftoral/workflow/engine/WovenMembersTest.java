@@ -35,6 +35,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WovenMembersTest {
   record Receipt(String id) {}
 
+  static class Entity {
+    public String id = "e";
+  }
+
+  static class Invoice extends Entity {
+    public int cents = 5;
+  }
+
   abstract static class Template<I, T> {
     abstract T fetch(I id);
 
@@ -65,6 +73,8 @@ class WovenMembersTest {
             case "inheritedVariable" -> erased().echo(new Receipt("r"));
             case "classArgument" -> get(new Receipt("r"), (Class<?>) Receipt.class);
             case "interfaceArgument" -> get("r", Comparable.class);
+            case "subclassOfArgument" -> get(new Invoice(), (Class<?>) Entity.class);
+            case "subclassOfBound" -> saveAll(List.of(new Invoice())).size();
             default -> failure();
           };
       seen = result instanceof Map ? "Map" : result.getClass().getSimpleName();
@@ -104,6 +114,11 @@ class WovenMembersTest {
     }
 
     @SideEffect
+    <E extends Entity> List<E> saveAll(List<E> entities) {
+      return entities;
+    }
+
+    @SideEffect
     <R> R get(Object value, Class<R> type) {
       return type.cast(value);
     }
@@ -118,6 +133,8 @@ class WovenMembersTest {
     "inheritedVariable, Map, Receipt",
     "classArgument, Map, Receipt",
     "interfaceArgument, String, String",
+    "subclassOfArgument, Map, Map",
+    "subclassOfBound, Integer, Integer",
     "notExecuted, OutcomeUnknownException, SocketTimeoutException"
   })
   void onlyNewRunsGetTheDeclaredOutcome(String form, String before, String now) {
