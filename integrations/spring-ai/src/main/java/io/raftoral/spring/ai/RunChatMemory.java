@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
@@ -42,11 +43,12 @@ final class RunChatMemory implements ChatMemory {
   private final Map<EffectContext, Map<String, Copy>> copies =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  private record Run(ChatMemory memory, Set<String> conversations) {}
+  /** A run's memory, and the conversations that also have the prompts of its side effects. */
+  private record Run(ChatMemory memory, Set<String> conversations, Map<String, Copy> copies) {}
 
   /**
-   * A side effect's copy of a conversation. It is found by the identity of its ID, because streams
-   * call the memory on other threads, and other advisors must see the application's ID.
+   * The side effects' copy of a conversation. It is found by the identity of its ID, because
+   * streams call the memory on other threads, and other advisors must see the application's ID.
    */
   private record Copy(String id, ChatMemory memory) {}
 
@@ -91,17 +93,19 @@ final class RunChatMemory implements ChatMemory {
 
   /**
    * Returns the conversation ID for a prompt in a side effect. If workflow code uses the
-   * conversation, the result selects a copy of it. Other runs may use the same ID, and a replay
-   * would not repeat a change to the run's own memory.
+   * conversation, the result selects a copy of it. Other workflows may use the same ID, unless it
+   * is the workflow ID, and a replay would not repeat a change to the run's own memory.
    */
   String isolate(String conversation) {
     Run run = Workflow.isRunning() ? runs.get(Workflow.context()) : null;
-    if (run == null || !run.conversations().contains(conversation)) {
+    if (run == null
+        || !run.conversations().contains(conversation)
+        || conversation.equals(Workflow.id())) {
       warnOfSharing();
       return conversation;
     }
-    return copies
-        .computeIfAbsent(Workflow.effect(), any -> new ConcurrentHashMap<>())
+    copies.put(Workflow.effect(), run.copies());
+    return run.copies()
         .computeIfAbsent(
             conversation,
             any -> {
@@ -118,7 +122,11 @@ final class RunChatMemory implements ChatMemory {
       Run run =
           runs.computeIfAbsent(
               Workflow.context(),
-              any -> new Run(memoryFactory.get(), ConcurrentHashMap.newKeySet()));
+              any ->
+                  new Run(
+                      memoryFactory.get(),
+                      ConcurrentHashMap.newKeySet(),
+                      new ConcurrentHashMap<>()));
       run.conversations().add(conversation);
       return run.memory();
     }
@@ -151,6 +159,16 @@ final class RunChatMemory implements ChatMemory {
             ModelCalls.areRecorded()
                 ? calls.keep(messages, RunChatMemory::changeAllExceptText)
                 : messages);
+    updateCopy(conversation, copy -> copy.add(conversation, messages));
+  }
+
+  /** Shows later side effects a change that workflow code has made. */
+  private void updateCopy(String conversation, Consumer<ChatMemory> change) {
+    Run run = ModelCalls.areRecorded() ? runs.get(Workflow.context()) : null;
+    Copy copy = run == null ? null : run.copies().get(conversation);
+    if (copy != null) {
+      change.accept(copy.memory());
+    }
   }
 
   /**
@@ -176,5 +194,6 @@ final class RunChatMemory implements ChatMemory {
   @Override
   public void clear(String conversation) {
     memoryOf(conversation).clear(conversation);
+    updateCopy(conversation, copy -> copy.clear(conversation));
   }
 }

@@ -63,6 +63,11 @@ class MemoryInSideEffectsTest {
         return askTwice(user, false);
       }
       ask(user + 1);
+      if (mode.equals("two side effects")) {
+        askTwice(user, false);
+        ask(user + 4);
+        return askTwice("z", false);
+      }
       if (mode.equals("archive")) {
         return archive(user);
       }
@@ -114,6 +119,18 @@ class MemoryInSideEffectsTest {
     assertThat(List.of(talk("a", mode), talk("b", mode)))
         .containsExactly("a1 a2 a3 / a1 a4", "b1 b2 b3 / b1 b4");
     assertThat(shared.get(ID)).isEmpty();
+  }
+
+  @Test
+  void aSideEffectSeesThePromptsOfEarlierOnes() {
+    assertThat(List.of(talk("a", "two side effects"), talk("b", "two side effects")))
+        .containsExactly("a1 a2 a3 a4 z2 z3", "b1 b2 b3 b4 z2 z3");
+  }
+
+  @Test
+  void aConversationWithTheWorkflowIdStaysInTheMemoryOfTheApplication() {
+    assertThat(talk(ID, "two side effects")).isEqualTo("talk2 talk3 z2 z3");
+    assertThat(shared.get(ID)).hasSize(8);
   }
 
   @Test

@@ -271,7 +271,9 @@ final class LostState {
     };
   }
 
-  /** Whether the current container is ordered by its own declaration, and not by {@link HashOrder}. */
+  /**
+   * Whether the current container is ordered by its own declaration, and not by {@link HashOrder}.
+   */
   private boolean isDeclaredOrdered() {
     JavaType type = Mappers.EIGHTH.constructType(declared);
     for (int level = declaredDepth; level < depth && type != null; level++) {
@@ -344,7 +346,8 @@ final class LostState {
         return compareObjects(value, copy, problem);
       }
       if ((value instanceof SequencedSet || value instanceof SequencedMap)
-          && mentions(declared, ORDERED) && (!payloads.isEighth() || isDeclaredOrdered())
+          && mentions(declared, ORDERED)
+          && (!payloads.isEighth() || isDeclaredOrdered())
           && !keys(value).equals(keys(copy))) {
         return problem
             .get()

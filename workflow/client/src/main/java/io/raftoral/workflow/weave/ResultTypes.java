@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 
 /** Resolves the type variables in the result types of side effects. */
 public final class ResultTypes {
-  /** A class is replaced by {@code Object} if that decodes it too, or if it cannot hold every result. */
+  /**
+   * A class is replaced by {@code Object} if that decodes it too, or if it cannot hold every
+   * result.
+   */
   private static final ClassValue<Class<?>> DECODED_AS =
       new ClassValue<>() {
         @Override
@@ -27,7 +30,9 @@ public final class ResultTypes {
               Stream.of(String.class, Integer.class, ArrayList.class, LinkedHashMap.class)
                   .anyMatch(type::isAssignableFrom);
           Class<?> boxed = MethodType.methodType(type).wrap().returnType();
-          return isUntyped || !keepsSubclasses(boxed) || !Payloads.of(Format.EIGHTH).roundTrip(boxed).isEmpty()
+          return isUntyped
+                  || !keepsSubclasses(boxed)
+                  || !Payloads.of(Format.EIGHTH).roundTrip(boxed).isEmpty()
               ? Object.class
               : boxed;
         }
