@@ -121,7 +121,7 @@ final class BatchRoutes {
         batches.begin(
             key,
             () -> {
-              requirePreviewOfEmptyCondition(task, start);
+              requirePreviewOfEmptyCondition(call, task, start);
               Targets targets = targets(start, asOf);
               // A retry applies to any run, and older members support neither queues nor run
               // numbers.
@@ -292,12 +292,12 @@ final class BatchRoutes {
   }
 
   /** An empty string usually comes from a script's unset variable. */
-  private static void requirePreviewOfEmptyCondition(BatchTask task, Start start) {
+  private static void requirePreviewOfEmptyCondition(Call call, BatchTask task, Start start) {
     boolean isDestructive =
         task.ends()
             || task.action() == BatchAction.RESTART
             || task.action() == BatchAction.FAIL_STEP;
-    String empty = start.filter() == null ? null : start.filter().emptyCondition();
+    String empty = Filters.emptyCondition(call.body(JsonNode.class).path("filter"));
     if (isDestructive && empty != null && start.asOf() == null) {
       throw ProblemException.badRequest(
           "nothing was done: \"filter."

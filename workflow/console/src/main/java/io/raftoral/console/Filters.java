@@ -21,6 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The run filter of a list request or a batch.
@@ -148,15 +149,16 @@ record Filters(
         .withParent(Objects.requireNonNullElse(parent, ""));
   }
 
-  /** Returns the name of a condition that is an empty string, or null. */
-  @Nullable String emptyCondition() {
-    return "".equals(idPrefix)
-        ? "idPrefix"
-        : "".equals(text)
-            ? "text"
-            : "".equals(failure)
-                ? "failure"
-                : "".equals(parent) ? "parent" : "".equals(type) ? "type" : null;
+  /**
+   * Returns the name of a condition that is an empty string, or null. It takes the JSON because an
+   * empty time, number or flag is decoded as absent. An empty release is compared like any other.
+   */
+  static @Nullable String emptyCondition(JsonNode filter) {
+    return PARAMETERS.stream()
+        .filter(name -> !name.equals("release"))
+        .filter(name -> filter.path(name).isString() && filter.path(name).asString().isEmpty())
+        .findFirst()
+        .orElse(null);
   }
 
   boolean mayMatchOpenRuns() {

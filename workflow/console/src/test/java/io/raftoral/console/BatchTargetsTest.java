@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -193,6 +194,26 @@ class BatchTargetsTest {
     JsonNode preview = console.post("/batches?dryRun=true", "{" + fields + "}").json();
     execute("{" + fields + ", \"asOf\": " + preview.get("asOf") + "}");
     assertThat(status("a")).isEqualTo(RunStatus.TERMINATED);
+  }
+
+  static List<String> conditions() {
+    return Filters.PARAMETERS;
+  }
+
+  @ParameterizedTest
+  @MethodSource("conditions")
+  void noEmptyConditionSelectsEveryRunWithoutAPreview(String field) {
+    start("a");
+    TestConsole.Reply reply =
+        console.post(
+            "/batches", "{\"action\": \"TERMINATE\", \"filter\": {\"" + field + "\": \"\"}}");
+    if (field.equals("release")) {
+      assertThat(reply.json().get("total").asInt()).isZero();
+    } else {
+      assertThat(reply.status()).isEqualTo(400);
+      assertThat(reply.body()).contains(field);
+    }
+    assertThat(status("a")).isEqualTo(RunStatus.RUNNING);
   }
 
   /** Generated clients send null or an empty list for a field that is not set. */
