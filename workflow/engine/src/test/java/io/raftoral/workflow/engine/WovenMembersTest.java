@@ -197,6 +197,30 @@ class WovenMembersTest {
     assertThat(status(cluster)).isEqualTo("\"ab\"");
   }
 
+  @DistributedWorkflow(edition = 2)
+  public static class OwnHandler extends Collecting {
+    public String begin(String id) {
+      Workflow.context().onSignal("add", Receipt[].class, all -> add(List.of(all)));
+      return run(List.of(new Receipt(id)));
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class OwnReceive extends Collecting {
+    public String begin(String id) {
+      return id + run(List.of(Workflow.receive("add", Receipt[].class)));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {OwnHandler.class, OwnReceive.class})
+  void codeThatTakesAMessageItselfDoesNotInheritItsHandler(Class<?> type) {
+    var cluster = start(type, "'a'");
+    cluster.signal("w", "add", "[{'id':'b'}]");
+
+    assertResult(cluster, "w", "ab");
+  }
+
   static final class Audit {
     private Audit() {}
 
