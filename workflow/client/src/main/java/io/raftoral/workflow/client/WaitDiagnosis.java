@@ -39,7 +39,8 @@ final class WaitDiagnosis {
             + "\" had not finished after "
             + waited
             + (problem.isEmpty()
-                ? "; it is still running: wait longer (awaitResult(), --timeout), or see what it does now (describe)"
+                ? "; it is still running: wait longer (awaitResult(), --timeout), or see what it does now (describe)."
+ + " If the cluster has no leader (cluster status), it may have finished"
                 : blockedSuffix(problem)),
         problem);
   }
