@@ -40,7 +40,7 @@ final class WaitDiagnosis {
             + waited
             + (problem.isEmpty()
                 ? "; it is still running: wait longer (awaitResult(), --timeout), or see what it does now (describe)."
- + " If the cluster has no leader (cluster status), it may have finished"
+                    + " If the cluster has no leader (cluster status), it may have finished"
                 : blockedSuffix(problem)),
         problem);
   }
