@@ -1,6 +1,7 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.engine.state.store.KeyUsage;
@@ -50,6 +51,9 @@ final class KeyUsageCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (requiredUnused != null && requiredUnused.isBlank()) {
+      throw new ConfigurationException("--require-unused is empty; give it the ID of a key");
+    }
     List<Usage> usages = scan();
     if (options.json()) {
       screen.line(Json.text(json(usages)));

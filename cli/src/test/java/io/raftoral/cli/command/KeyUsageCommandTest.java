@@ -115,6 +115,11 @@ class KeyUsageCommandTest {
       assertThat(old.exitCode()).isEqualTo(ExitCode.FAILED);
       assertThat(old.out()).contains("key schedule", "1, such as daily");
       assertThat(old.err()).contains("still needed");
+      CommandResult unset =
+          CommandResult.of(
+              "cluster", "keys", "--backup", backup.toString(), "--require-unused", "");
+      assertThat(unset.exitCode()).isEqualTo(ExitCode.USAGE);
+      assertThat(unset.err()).contains("--require-unused is empty");
     }
   }
 
