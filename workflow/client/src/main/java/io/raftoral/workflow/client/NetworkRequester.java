@@ -5,6 +5,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.RequestFailedException;
 import io.raftoral.transport.TransportException;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.LimitExceededException;
@@ -345,6 +346,12 @@ final class NetworkRequester implements Requester {
     private @Nullable Answer accept(HostPort target, ClientCodec.Reply reply) {
       Answer answer = reply.answer();
       if (answer instanceof Answer.Refused rejection) {
+        if (maybeExecuted
+            && request instanceof Request.Command
+            && rejection.detail() == RefusalDetail.DENIED) {
+          // A denial precedes deduplication, so it says nothing about the earlier attempt.
+          throw finalFailure("a retry was denied: " + rejection.message());
+        }
         if (!rejection.refusal().retryable()) {
           throw rejection.toException();
         }

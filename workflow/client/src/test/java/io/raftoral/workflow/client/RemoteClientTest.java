@@ -8,6 +8,7 @@ import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.RequestFailedException;
 import io.raftoral.transport.RequestFailedException.Reason;
 import io.raftoral.workflow.ClientOptions;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.LimitExceededException;
@@ -429,6 +430,26 @@ class RemoteClientTest {
           .hasMessageContaining("too large");
     }
     assertThat(node(A).received).hasSize(1);
+  }
+
+  @Test
+  void aDenialDoesNotHideThatAnEarlierAttemptMayHaveBeenExecuted() {
+    Answer denial = new Answer.Refused(Refusal.BAD_REQUEST, "no access", RefusalDetail.DENIED);
+    node(A)
+        .thenDown()
+        .thenAnswer(denial)
+        .thenBreak()
+        .thenAnswer(denial)
+        .thenBreak()
+        .thenAnswer(denial);
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
+      assertThatThrownBy(() -> client.start("order", "id", "{}"))
+          .isInstanceOf(RefusedException.class);
+      assertThatThrownBy(() -> client.list(RunFilter.ALL)).isInstanceOf(RefusedException.class);
+      assertThatThrownBy(() -> client.start("order", "id", "{}"))
+          .isInstanceOf(RequestOutcomeUnknownException.class)
+          .hasMessageContaining("no access");
+    }
   }
 
   @Test
