@@ -18,6 +18,8 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
@@ -27,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -118,6 +121,62 @@ class HoldTest {
 
     assertThat(run.result()).isEqualTo("approved");
     assertThat(run.update("note", "u1", String.class, "checked")).isEqualTo("checked");
+  }
+
+  private String outlastTimeout(WorkflowContext context, String id) throws Exception {
+    Callable<String> shielded = () -> context.shielded(() -> context.receive("go", String.class));
+    Callable<String> shipping = () -> shielded.call() + book(context, id + " shipped");
+    Callable<String> cleaning =
+        () -> {
+          try {
+            return context.receive("never", String.class);
+          } catch (WorkflowCancelledException _) {
+            return shielded.call();
+          }
+        };
+    return context.saga(
+        saga -> {
+          saga.compensateWith(() -> book(context, id + " refunded"));
+          if (id.equals("parent")) {
+            var _ = context.startChild(approval, "child", "");
+          }
+          return switch (id) {
+            case "control", "single" -> cleaning.call();
+            case "forked" -> context.all(List.of(cleaning, shipping)).toString();
+            default -> shipping.call();
+          };
+        });
+  }
+
+  private boolean book(WorkflowContext context, String entry) {
+    return context.sideEffect("book", Boolean.class, _ -> keys.add(entry)).call();
+  }
+
+  @Test
+  void renewingTheKeysOfAHeldRunKeepsATimeoutThatHasReachedItsCodeOrChild() {
+    var order =
+        WorkflowType.of("order", 1, String.class, String.class, this::outlastTimeout)
+            .withEdition(2);
+    List<String> ids = List.of("control", "single", "forked", "parent", "unaware");
+    cluster = new RestorableCluster(1, false, order, approval).start();
+    for (String id : ids) {
+      cluster.client.start(order, id, id, StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(2)));
+    }
+    cluster.run(4_000);
+    ClusterRecovery recovery = restore(true);
+    recovery.resumeExcept(ids);
+
+    for (String id : ids) {
+      if (!id.equals("control")) {
+        cluster.client.restart(id, cluster.client.describe(id).summary().checkpoints());
+      }
+      cluster.client.handle(id, String.class).signal("go", "");
+      cluster.client.handle(id, String.class).signal("go", "");
+      recovery.resume(List.of(id));
+      awaitStatus(id, id.equals("unaware") ? RunStatus.COMPLETED : RunStatus.TIMED_OUT);
+    }
+
+    assertThat(keys).containsExactly("forked refunded", "parent refunded", "unaware shipped");
   }
 
   @Test

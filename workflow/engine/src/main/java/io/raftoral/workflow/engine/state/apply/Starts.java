@@ -396,7 +396,10 @@ final class Starts {
     }
     if (heldRequests != null) {
       // The cancellation has already reached the children.
-      run.asks(run.asks().withCancellationOf(heldRequests).withSteps(heldRequests.steps()));
+      run.asks(
+          run.asks()
+              .withCancellationOf(heldRequests, heldRequests.timedOut() && copiesTimeout(r))
+              .withSteps(heldRequests.steps()));
     }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
@@ -423,6 +426,13 @@ final class Starts {
         && writer.isHeld(writer.recovery, r.workflowId())
         && r.prefixes().stream().mapToLong(prefix -> prefix.outcomes().size()).sum()
             == source.checkpoints();
+  }
+
+  private static boolean copiesTimeout(Command.Restart r) {
+    return r.prefixes().stream()
+        .flatMap(prefix -> prefix.outcomes().stream())
+        .map(OutcomeCodec::decode)
+        .anyMatch(new Outcome.Cancelled(Outcome.Ended.TIMEOUT_REASON)::equals);
   }
 
   private static String kindOf(Command.Restart r) {

@@ -118,16 +118,18 @@ public record RunHead(
               signals, pending, reason, cancelObserved, timedOut, childrenCancelledMs, atMs, steps);
     }
 
-    /** Copies another run's cancellation, unless that run's own timeout requested it. */
-    public Requests withCancellationOf(Requests source) {
-      return source.timedOut && Outcome.Ended.TIMEOUT_REASON.equals(source.cancelReason)
+    /** Copies another run's cancellation, except a timeout that has reached no code or child. */
+    public Requests withCancellationOf(Requests source, boolean codeSawTimeout) {
+      boolean isTimeout =
+          source.timedOut && Outcome.Ended.TIMEOUT_REASON.equals(source.cancelReason);
+      return isTimeout && !codeSawTimeout && source.childrenCancelledMs == 0
           ? this
           : new Requests(
               signals,
               pending,
               source.cancelReason,
               source.cancelObserved,
-              timedOut,
+              isTimeout,
               source.childrenCancelledMs,
               source.cancelledMs,
               steps);
