@@ -145,17 +145,17 @@ final class NodeContext {
 
   /** Returns a request channel to a member, or null if there is no such member. */
   @Nullable NettyRequestChannel requestChannel(Lane lane) {
-    long id = lane.node();
-    PeerAddress peer = peers.get(id);
-    if (peer == null) {
-      return null;
-    }
-    PeerLink link = links.get(id);
-    PeerAddressResolver resolver =
-        link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
     return requestChannels.computeIfAbsent(
         lane,
         any -> {
+          // Read under the map's lock, so that updatePeers removes a channel to an old address.
+          PeerAddress peer = peers.get(lane.node());
+          if (peer == null) {
+            return null;
+          }
+          PeerLink link = links.get(lane.node());
+          PeerAddressResolver resolver =
+              link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
           Hello hello =
               Handshake.clientHello(config.cluster(), config.node()).toBuilder()
                   .setControl(lane.control())

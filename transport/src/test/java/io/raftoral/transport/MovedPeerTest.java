@@ -7,6 +7,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.transport.testing.FaultProxy;
 import io.raftoral.transport.testing.Faults;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -100,6 +102,39 @@ class MovedPeerTest {
         assertOneReachesTwo();
       }
     }
+  }
+
+  @Test
+  void aChannelThatIsCreatedDuringAMoveDoesNotKeepTheOldAddress() throws Exception {
+    oneLooksForTwoAtItsOldAddress(node2.port());
+    Field running = NettyTransport.class.getDeclaredField("running");
+    running.setAccessible(true);
+    NodeContext context = (NodeContext) running.get(node1.transport);
+    Thread caller = Thread.currentThread();
+    Thread mover =
+        new Thread(
+            () ->
+                node1.transport.updatePeers(
+                    new TreeMap<>(Map.of(1L, node1.address(), 2L, node2.address()))));
+    context.links =
+        new TreeMap<>(context.links) {
+          @Override
+          public @Nullable PeerLink get(Object id) {
+            if (caller.equals(Thread.currentThread())) {
+              mover.start();
+              await()
+                  .atMost(DEADLINE)
+                  .until(() -> !mover.isAlive() || mover.getState() == Thread.State.BLOCKED);
+            }
+            return super.get(id);
+          }
+        };
+
+    var _ = node1.transport.requestChannel(2);
+    mover.join();
+
+    twoConnects();
+    assertOneReachesTwo();
   }
 
   @Test
