@@ -150,6 +150,9 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     if (this.driver != null) {
       throw new IllegalStateException("the driver of " + name + " has already been started");
     }
+    // A later failure to start a thread would stop the node.
+    applyThreads.forEach(ThreadPoolExecutor::prestartCoreThread);
+    background.prestartCoreThread();
     this.driver = driver;
     Thread started =
         Thread.ofPlatform().name("raftoral-" + name + "-loop").unstarted(() -> run(driver));

@@ -100,6 +100,21 @@ class DriverThreadTest {
   }
 
   @Test
+  void tasksNeedNoNewThread() {
+    ThreadedNode soleVoter = new ThreadedNode(1, List.of(1L));
+    nodes.put(1L, soleVoter);
+    soleVoter.host.start(soleVoter.driver);
+    Set<Thread> existing = Thread.getAllStackTraces().keySet();
+    CompletableFuture<Thread> apply = new CompletableFuture<>();
+    CompletableFuture<Thread> background = new CompletableFuture<>();
+
+    soleVoter.host.runApply(1, () -> apply.complete(Thread.currentThread()));
+    soleVoter.host.runBackground(1, () -> background.complete(Thread.currentThread()));
+
+    assertThat(existing).contains(apply.join(), background.join());
+  }
+
+  @Test
   void reportsTheDeathOfAWorkerThread() throws Exception {
     assertReportsOutOfMemory(
         node ->
