@@ -21,6 +21,7 @@ import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.Effects;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.Journaled;
+import io.raftoral.workflow.weave.NamedMessages;
 import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.weave.ServiceCalls;
@@ -32,6 +33,7 @@ import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -49,6 +51,7 @@ public final class Registration {
   private final WorkflowClass workflow;
   private final WorkflowObject objects;
   private final Method entry;
+  private final List<TypedHandler> handlers;
 
   private Registration(WorkflowClass workflow, Class<?> woven, Object[] dependencies) {
     this.workflow = workflow;
@@ -58,6 +61,14 @@ public final class Registration {
         new WorkflowObject(
             type, woven, dependencies, isEditionTwo ? RegistrationLint.ownedState(type) : Set.of());
     entry = objects.method(workflow.entry());
+    handlers = workflow.handlers().stream().filter(each -> !isReplaced(type, each)).toList();
+  }
+
+  /** Whether the code takes a message itself, as it had to while bridged handlers were ignored. */
+  private static boolean isReplaced(Class<?> type, TypedHandler handler) {
+    return handler.isBridged()
+        && handler.kind() != HandlerMethod.Kind.QUERY
+        && NamedMessages.isTaken(type, handler.name());
   }
 
   /**
@@ -99,7 +110,7 @@ public final class Registration {
                 });
       }
     }
-    for (TypedHandler each : workflow.handlers()) {
+    for (TypedHandler each : registration.handlers) {
       plain = registration.withQuery(plain, each);
     }
     return plain;
@@ -167,7 +178,7 @@ public final class Registration {
     public @Nullable Object query(
         Object object, String name, RunState run, @Nullable Object argument) {
       TypedHandler handler =
-          workflow.handlers().stream()
+          handlers.stream()
               .filter(each -> each.kind() == HandlerMethod.Kind.QUERY && each.name().equals(name))
               .findFirst()
               .orElseThrow();
@@ -187,7 +198,7 @@ public final class Registration {
 
     @Override
     public @Nullable Type signalType(String signal) {
-      return workflow.handlers().stream()
+      return handlers.stream()
           .filter(each -> each.kind() == HandlerMethod.Kind.SIGNAL && each.name().equals(signal))
           .map(each -> each.arguments().inputType())
           .findFirst()
@@ -207,7 +218,7 @@ public final class Registration {
     @Override
     public Map<String, Method> methods() {
       Map<String, Method> methods = new TreeMap<>(Map.of(ENTRY, workflow.entry()));
-      workflow.handlers().stream()
+      handlers.stream()
           .filter(each -> each.kind() != HandlerMethod.Kind.QUERY)
           .forEach(each -> methods.put(each.name(), each.method()));
       return methods;
@@ -233,7 +244,7 @@ public final class Registration {
     }
 
     private Map<String, Type> handlerInputTypes(HandlerMethod.Kind kind) {
-      return workflow.handlers().stream()
+      return handlers.stream()
           .filter(each -> each.kind() == kind)
           .collect(Collectors.toMap(TypedHandler::name, each -> each.arguments().inputType()));
     }
@@ -249,7 +260,7 @@ public final class Registration {
     if (context instanceof RunOfFormat run) {
       run.setWorkflowObject(object);
     }
-    workflow.handlers().forEach(each -> registerHandler(context, object, each));
+    handlers.forEach(each -> registerHandler(context, object, each));
     if (context instanceof RunOfFormat run) {
       run.beforeEntryMethod();
     }

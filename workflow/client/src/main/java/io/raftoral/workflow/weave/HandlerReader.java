@@ -5,11 +5,8 @@ import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.weave.HandlerMethod.Kind;
 import java.lang.classfile.Annotation;
 import java.lang.classfile.ClassModel;
-import java.lang.classfile.CodeElement;
-import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
-import java.lang.classfile.instruction.ConstantInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
@@ -60,36 +57,10 @@ final class HandlerReader {
       HandlerReader reader = new HandlerReader(lineage, (_, _, message) -> errors.add(message));
       reader.read(method, names, true);
       if (errors.isEmpty()) {
-        reader.handlers.stream()
-            .filter(each -> each.kind() == Kind.QUERY || !isTakenByName(each.name()))
-            .forEach(handlers::add);
+        handlers.addAll(reader.handlers);
       }
     }
     return handlers;
-  }
-
-  /** Whether the code takes a message itself, as it had to while bridged handlers were ignored. */
-  private boolean isTakenByName(String message) {
-    return lineage.stream()
-        .flatMap(owner -> owner.methods().stream())
-        .flatMap(method -> method.code().stream())
-        .anyMatch(code -> takes(code, message));
-  }
-
-  private static boolean takes(CodeModel code, String message) {
-    String lastLiteral = "";
-    for (CodeElement element : code) {
-      if (element instanceof ConstantInstruction load
-          && load.constantValue() instanceof String literal) {
-        lastLiteral = literal;
-      } else if (element instanceof InvokeInstruction call
-          && lastLiteral.equals(message)
-          && call.owner().asInternalName().matches("io/raftoral/workflow/Workflow(Context)?")
-          && call.name().stringValue().matches("onSignal|onUpdate|receive|poll")) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private static boolean callsSuper(MethodModel bridge) {
