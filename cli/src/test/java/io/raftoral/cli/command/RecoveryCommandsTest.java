@@ -353,14 +353,14 @@ class RecoveryCommandsTest {
   @Test
   void resolvingARunKeepsItsCancellation() {
     List<String> ids = List.of("control", "observed", "redo", "skip", "twice", "rewound");
-    Duration patience = Duration.ofMinutes(1);
+    Duration maxWait = Duration.ofMinutes(1);
     try (RaftoralNode node = start("old")) {
       for (String id : ids) {
         var run = node.client().start(order, id, id);
-        run.awaitValue("state", String.class, "waiting"::equals, patience);
+        run.awaitValue("state", String.class, "waiting"::equals, maxWait);
         if (id.equals("observed")) {
           node.client().cancel(id, "unwanted", "cancel");
-          run.awaitValue("state", String.class, "cancelled"::equals, patience);
+          run.awaitValue("state", String.class, "cancelled"::equals, maxWait);
         }
       }
       node.client().backup(directory.resolve("backup"), false);
@@ -382,7 +382,7 @@ class RecoveryCommandsTest {
         assertThat(
                 recovery(node, "resolve", id.equals("skip") ? "--skip=note" : "--redo", id).out())
             .contains("resumed with new operation keys");
-        await().atMost(patience).until(() -> client.describe(id).summary().status().ended());
+        await().atMost(maxWait).until(() -> client.describe(id).summary().status().ended());
       }
       assertThat(ledger)
           .containsExactly(
