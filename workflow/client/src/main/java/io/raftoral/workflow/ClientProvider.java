@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import java.util.function.Consumer;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -74,7 +75,12 @@ public interface ClientProvider {
 
   /** Returns the position from which {@link RaftoralClient#retryStep} restarts a finished run. */
   static long retryPoint(RaftoralClient client, RunDescription run, String step) {
-    return RestartPoint.forRetry(client, run, step);
+    return retryPoint(client, run, step, warning -> {});
+  }
+
+  /** Returns the position of a retry, and reports a risk that does not refuse it. */
+  static long retryPoint(RaftoralClient client, RunDescription run, String step, Consumer<String> onWarning) {
+    return RestartPoint.forRetry(client, run, step, onWarning);
   }
 
   /** Says which step the suggested restart of a run may apply twice; empty if none. */

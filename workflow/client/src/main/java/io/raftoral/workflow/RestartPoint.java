@@ -4,6 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RestartJournal.Step;
 import io.raftoral.workflow.RestartPlan.State;
 import io.raftoral.workflow.base.RestartWarnings;
+import java.util.function.Consumer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -121,7 +122,7 @@ final class RestartPoint {
 
   /** Returns the risk that does not refuse the restart; empty if there is none. */
   private String warning(RaftoralClient client, RunDescription run) {
-    String conflict = RestartAncestors.findConflict(client, run, true);
+    String conflict = RestartAncestors.findConflict(client, run).reason();
     String newKey = newKeyWarning(client, run.summary());
     return conflict.isEmpty()
         ? newKey
@@ -219,9 +220,10 @@ final class RestartPoint {
   /**
    * Returns the position from which a finished run retries a step with the same operation key.
    *
+   * @param onWarning receives a risk that does not refuse the retry
    * @throws RefusedException if that would also repeat other steps, or one may have undone it
    */
-  static long forRetry(RaftoralClient client, RunDescription run, String name) {
+  static long forRetry(RaftoralClient client, RunDescription run, String name, Consumer<String> onWarning) {
     String id = run.summary().workflowId();
     RestartPoint point =
         new RestartPoint(RestartJournal.read(client, id, run.summary().run()), false);
@@ -238,7 +240,7 @@ final class RestartPoint {
       point.checkParent(client, run, true);
       // A failed refund is still owed, whatever the ancestors have done since.
       if (!point.cause.facts.hasCompensation()) {
-        point.checkAncestors(client, run);
+        point.checkAncestors(client, run, onWarning);
       }
     }
     if (!point.doubt.isEmpty()) {
@@ -533,17 +535,12 @@ final class RestartPoint {
     }
   }
 
-  private void checkAncestors(RaftoralClient client, RunDescription run) {
-    String risk = RestartAncestors.findConflict(client, run, true);
-    String conflict = risk.isEmpty() ? "" : RestartAncestors.findConflict(client, run, false);
-    if (!conflict.isEmpty()) {
-      doubt(true, conflict + ", so recover that workflow instead");
-    } else if (!risk.isEmpty() && doubt.isEmpty()) {
-      QueuedLog.of(RestartPoint.class)
-          .warn(
-              "a retry of workflow \"{}\" assumes that nothing else repeats its work, although {}",
-              run.summary().workflowId(),
-              risk);
+  private void checkAncestors(RaftoralClient client, RunDescription run, Consumer<String> onWarning) {
+    RestartAncestors.Conflict conflict = RestartAncestors.findConflict(client, run);
+    if (conflict.acted()) {
+      doubt(true, conflict.reason() + ", so recover that workflow instead");
+    } else if (!conflict.reason().isEmpty() && doubt.isEmpty()) {
+      onWarning.accept(RestartWarnings.unnoticedRetry(run.summary().workflowId(), conflict.reason()));
     }
   }
 

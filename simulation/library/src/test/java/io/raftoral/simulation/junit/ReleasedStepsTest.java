@@ -135,8 +135,9 @@ class ReleasedStepsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 3_600})
-  void anItemOfAFinishedOrOpenBatchIsRetriedWithItsKey(int otherSeconds) {
+  @CsvSource({"0, false", "0, true", "1, false", "1, true", "3600, false"})
+  void anItemOfAFinishedOrOpenBatchIsRetriedWithItsKey(int otherSeconds, boolean awaitsReview) {
+    List<Integer> items = otherSeconds == 0 ? List.of(0) : List.of(0, otherSeconds);
     var item =
         WorkflowType.of(
                 "item",
@@ -170,7 +171,7 @@ class ReleasedStepsTest {
                 (context, _) ->
                     context
                         .all(
-                            List.of(0, otherSeconds),
+items,
                             seconds -> {
                               try {
                                 return context
@@ -180,7 +181,7 @@ class ReleasedStepsTest {
                                 return "failed";
                               }
                             })
-                        .toString())
+ + (awaitsReview ? context.receive("reviewed", String.class) : ""))
             .withEdition(2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(item, batch).open()) {
       var _ = cluster.start(batch, "batch", "");

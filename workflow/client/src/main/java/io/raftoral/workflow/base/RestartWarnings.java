@@ -38,6 +38,15 @@ public final class RestartWarnings {
         + "; check that workflow's history";
   }
 
+  /** Returns the warning that an ancestor may still act on the failure of a retried run. */
+  public static String unnoticedRetry(String workflowId, String conflict) {
+    return "retry of workflow \""
+        + workflowId
+        + "\" does not replace the failure that it has reported: "
+        + conflict
+        + ". Make sure that no workflow or caller repeats or refunds the failed work: a repeat has a new operation key, so the step would take effect twice";
+  }
+
   /** Returns the message that refuses to retry a step of a finished run. */
   public static String notRetried(String workflowId, String reason) {
     return "workflow \""

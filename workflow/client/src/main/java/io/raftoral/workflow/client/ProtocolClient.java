@@ -63,6 +63,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.worker.WorkerBuilder;
+import io.raftoral.proto.log.QueuedLog;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -567,6 +568,10 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public void retryStep(String id, String step, String requestId) {
+    retryStep(id, step, requestId, warning -> QueuedLog.of(ProtocolClient.class).warn("the {}", warning));
+  }
+
+  void retryStep(String id, String step, String requestId, Consumer<String> onWarning) {
     try {
       endBackoff(id, step, false, requestId);
     } catch (RefusedException refused) {
@@ -586,7 +591,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
               false,
               number,
               callerIdentity,
-              ClientProvider.retryPoint(this, latest, step)));
+              ClientProvider.retryPoint(this, latest, step, onWarning)));
     }
   }
 

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.client.RunTargets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A child's step is retried only while no ancestor has acted on its failure. */
+/** A child's step is retried only while no ancestor has acted on its failure, and with a warning if one still may. */
 class ChildStepRetryTest {
   private static final Pattern CHILD = Pattern.compile("retryStep on child \"(.*?)\"");
   private static final Pattern POSITION = Pattern.compile("restart it from position (\\d+)");
@@ -38,11 +39,12 @@ class ChildStepRetryTest {
       Rules.EDITION_2.type(
           "child",
           (context, depth) ->
-              depth.startsWith("PT")
-                  ? pause(context, Duration.parse(depth))
-                  : depth.equals("0")
-                      ? call(context, "charge")
-                      : pay(context, Integer.parseInt(depth) - 1));
+switch (depth) {
+ case "0" -> call(context, "charge");
+ case "1", "2" -> pay(context, Integer.parseInt(depth) - 1);
+ case "batch" -> batch(context, "PT1S", true);
+ default -> pause(context, Duration.parse(depth));
+});
 
   enum Reaction {
     SLEEPS,
@@ -59,7 +61,7 @@ class ChildStepRetryTest {
 
   @ParameterizedTest
   @MethodSource("reactions")
-  void aRetryIsRefusedOnceAnAncestorHasContinued(Reaction reaction, int depth) {
+  void aRetryIsRefusedOrWarnsOnceAnAncestorHasContinued(Reaction reaction, int depth) {
     run(
         context -> {
           try {
@@ -79,15 +81,13 @@ class ChildStepRetryTest {
           }
         });
 
-    assertThatThrownBy(() -> cluster.client.retryStep("c0", ""))
-        .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("\"w\" has continued");
     if (reaction != Reaction.REFUNDS || depth > 0) {
       // Earlier releases allowed this restart, so it only gets a warning.
       assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
       assertThat(ClientProvider.restartKeyWarning(cluster.client, "c0", 0))
           .contains("\"w\" has continued");
     }
+    assertRetryAfter(reaction);
   }
 
   @ParameterizedTest
@@ -133,6 +133,7 @@ class ChildStepRetryTest {
   void aChildOfAFailedParentCanBeRetriedFirst() {
     run(context -> pay(context, 1) + call(context, "ship"));
 
+    assertThat(RunTargets.previewRetry(cluster.client, "c0", "")).isEmpty();
     followAdvice("c0");
     cluster.assertBooked("charge");
   }
@@ -154,24 +155,47 @@ class ChildStepRetryTest {
     cluster.assertBooked("charge", "ship");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aboveABatchThatHasReturnedOnlyACompensationPreventsTheRetry(boolean compensates) {
+    run(context -> context.saga(saga -> {
+      saga.compensateWith(() -> call(context, "refund"));
+      String report = context.startChild(child, "batch", "batch").result();
+      if (compensates) {
+        throw new IllegalStateException(report);
+      }
+      return call(context, "report");
+    }));
+    assertRetryAfter(compensates ? Reaction.REFUNDS : Reaction.RETURNS);
+  }
+
   @Test
-  void anOnlyChildKeepsItsKeyOnceItsParentIsDeleted() {
-    run(
-        context -> {
-          try {
-            return pay(context, 0);
-          } catch (RuntimeException _) {
-            return "1 failed";
-          }
-        });
+  void aBatchThatAwaitsAnotherItemWithATimeoutOnlyWarns() {
+    run(context -> context.race(List.<Callable<String>>of(
+        () -> batch(context, "PT1H", true), () -> pause(context, Duration.ofDays(1)))));
+    assertRetriedWithWarning("\"w\" has continued");
+  }
 
-    cluster.client.delete("w");
-    cluster.client.retryStep("c0", "");
-    cluster.racing.nodes.advance(10_000);
+  @Test
+  void aRepeatUnderTheSameChildIdDoesNotChargeAgain() {
+    run(context -> outcome(context.startChild(child, "c0", "0"))
+        + context.receive("again", String.class) + outcome(context.startChild(child, "c0", "0")));
+    assertRetriedWithWarning("\"w\" has continued");
+    cluster.client.signal("w", "again", "request", "\"\"");
+    cluster.assertBooked("charge");
+    assertThat(cluster.client.history("w").toList().getLast().value()).contains("c0", "in use");
+  }
 
-    assertThat(cluster.client.describe("c0").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(cluster.calls.getLast().operationKey())
-        .isEqualTo(cluster.calls.getFirst().operationKey());
+  @Test
+  void aCompensationThatAwaitsASignalWarns() {
+    run(context -> context.saga(saga -> {
+      saga.compensateWith(() -> {
+        outcome(context.startChild(child, "c0", "0"));
+        context.receive("fallback", String.class);
+      });
+      throw new IllegalStateException("sold out");
+    }));
+    assertRetriedWithWarning("its compensation may have caught the failure");
   }
 
   @ParameterizedTest
@@ -179,13 +203,13 @@ class ChildStepRetryTest {
   void anItemOfABatchIsRetried(String otherItem, boolean inBranches) {
     run(context -> batch(context, otherItem, inBranches));
     cluster.racing.nodes.advance(30_000);
-    followAdvice("c0");
+    assertRetriedWithWarning("\"w\" has continued");
     cluster.assertBooked("charge");
   }
 
   @ParameterizedTest
   @EnumSource(names = {"SLEEPS", "AWAITS_SIGNAL", "REFUNDS"})
-  void anItemIsNotRetriedIfItsBatchMayHandleTheFailure(Reaction reaction) {
+  void anItemIsTreatedLikeAnOnlyChild(Reaction reaction) {
     run(
         context ->
             batch(context, "PT1S", true)
@@ -194,27 +218,28 @@ class ChildStepRetryTest {
                   case AWAITS_SIGNAL -> context.receive("card", String.class);
                   default -> call(context, "refund");
                 });
-    assertRefused("c0");
+    assertRetryAfter(reaction);
   }
 
   @Test
-  void alternativeChildrenAreNoBatch() {
+  void theRetryOfAnAlternativeWarns() {
     run(
         context ->
             context.any(
                 List.<Callable<String>>of(
                     () -> pay(context, 0),
                     () -> context.startChild(child, "other", "PT5S").result())));
-    assertRefused("c0");
+    assertRetriedWithWarning("\"w\" has continued");
   }
 
   @Test
-  void repeatedAttemptsAreNoBatch() {
+  void onlyTheLastOfRepeatedAttemptsIsRetried() {
     run(
         context ->
             outcome(context.startChild(child, "first", "0"))
                 + outcome(context.startChild(child, "c0", "0")));
-    assertRefused("c0");
+    assertRefused("first");
+    assertRetriedWithWarning("\"w\" has continued");
   }
 
   @ParameterizedTest
@@ -250,6 +275,23 @@ class ChildStepRetryTest {
                 }));
     followAdvice("c0");
     cluster.assertBooked("charge");
+  }
+
+  private void assertRetryAfter(Reaction reaction) {
+    if (reaction == Reaction.SLEEPS || reaction == Reaction.REFUNDS) {
+      assertRefused("c0");
+    } else {
+      assertRetriedWithWarning("\"w\" has continued");
+    }
+  }
+
+  private void assertRetriedWithWarning(String reason) {
+    var keys = cluster.calls.stream().map(call -> call.operationKey()).toList();
+    String preview = RunTargets.previewRetry(cluster.client, "c0", "");
+    assertThat(RunTargets.retryStep(cluster.client, "c0", "", "retry")).contains(reason).isEqualTo(preview);
+    cluster.racing.nodes.advance(10_000);
+    assertThat(cluster.client.describe("c0").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.calls.getLast().operationKey()).isIn(keys);
   }
 
   private void assertRefused(String id) {
