@@ -28,6 +28,12 @@ class ClientTest(unittest.TestCase):
             self.assertEqual(request.path, f"/api/v1/runs/a/{route}")
             self.assertEqual((request.body, request.key), ({"step": "charge"}, "once"))
 
+    def test_the_warning_of_a_retry_is_logged(self) -> None:
+        self.first.script("retry-step", (200, {"keyWarning": "retry may charge twice"}))
+        with self.assertLogs("raftoral.client", "WARNING") as logs:
+            self.client.retry_step("a")
+        self.assertIn("may charge twice", logs.output[0])
+
     def test_a_rejection_is_not_repeated(self) -> None:
         self.first.script("paid", problem(404, "UNKNOWN_WORKFLOW"))
         with self.assertRaises(Rejected) as raised:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import math
 import re
 import time
@@ -180,7 +181,9 @@ class Client:
 
     def retry_step(self, workflow_id: str, step: str = "", *, request_id: str | None = None) -> None:
         """Retries a waiting or failed step with the same operation key; by default, every such step."""
-        self._post(path("runs", workflow_id, "retry-step"), {"step": step}, request_id)
+        response = self._post(path("runs", workflow_id, "retry-step"), {"step": step}, request_id)
+        if "keyWarning" in response:
+            logging.getLogger("raftoral.client").warning("The %s", response["keyWarning"])
 
     def fail_step(self, workflow_id: str, step: str, *, request_id: str | None = None) -> None:
         """Gives up on a step that waits for a retry, so that the workflow receives its last failure."""

@@ -113,6 +113,30 @@ task('A failed run offers to retry its step first', async page => {
   await page.unroute(route);
 });
 
+task('A retry shows its warning before it is confirmed', async page => {
+  const route = /runs\/order-41\/retry-step/;
+  const keyWarning = 'retry conflicts with <b>orders</b>';
+  await page.route(route, request => request.fulfill({ json: { done: false, command: 'raftoral workflow retry-step order-41', keyWarning } }));
+  await page.goto(double.url + '#/run/order-41');
+  await page.getByRole('group', { name: 'Actions' }).getByRole('button').first().click();
+  await page.getByRole('dialog').getByRole('alert').getByText(keyWarning).waitFor();
+  await page.unroute(route);
+});
+
+task(
+  'A batch retry skips runs with a warning unless the operator includes them',
+  async page => {
+    await page.getByLabel('Select all on this page').check();
+    const skipping = page.waitForRequest(/batches\?dryRun/);
+    await page.getByRole('group', { name: 'Actions for the selected runs' }).getByRole('button', { name: 'Retry step…' }).click();
+    assert.match((await skipping).postData()!, /"skipWarned":true/);
+    const including = page.waitForRequest(/batches\?dryRun/);
+    await page.getByLabel('Skip failed children').uncheck();
+    assert.doesNotMatch((await including).postData()!, /skipWarned/);
+  },
+  '#/runs?status=FAILED',
+);
+
 task('The labels of each node are shown, as text', async page => {
   const nodes = page.getByRole('region', { name: 'Nodes' });
   await nodes.getByRole('columnheader', { name: 'Labels' }).waitFor();

@@ -80,6 +80,7 @@ export function BatchDialog({
   const ofStep = action === 'RETRY_STEP' || action === 'FAIL_STEP';
   const verb = known.label + (ofStep ? ' in ' : ' ');
   const [anew, setAnew] = useState(false);
+  const [skipWarned, setSkipWarned] = useState(true);
   const [signal, setSignal] = useState(onlyName(handlers));
   const [value, setValue] = useState<Edited>(initialEdit(schemaOf(handlers.find(one => one.name === signal))));
   const [plan, setPlan] = useState<Batch | null>(null);
@@ -95,6 +96,7 @@ export function BatchDialog({
     step: step === '' ? undefined : JSON.stringify(step),
     position: action === 'RESTART' && anew ? '0' : undefined,
     onlyIfSafe: action === 'RESTART' && !anew ? 'true' : undefined,
+    skipWarned: action === 'RETRY_STEP' && skipWarned ? 'true' : undefined,
     signal: action === 'SIGNAL' ? JSON.stringify(signal) : undefined,
     value: action === 'SIGNAL' ? (value.json ?? undefined) : undefined,
   };
@@ -140,6 +142,12 @@ export function BatchDialog({
         <label class="field">
           Name of the step{action === 'RETRY_STEP' && ' (optional)'}
           <input type="text" value={step} onInput={event => setStep(event.currentTarget.value)} />
+        </label>
+      )}
+      {action === 'RETRY_STEP' && (
+        <label class="check">
+          <input type="checkbox" checked={skipWarned} onChange={event => setSkipWarned(event.currentTarget.checked)} /> Skip failed children whose parent has
+          continued. If it repeats their work, the step takes effect twice.
         </label>
       )}
       {action === 'RESTART' && (

@@ -27,6 +27,7 @@ export function mayRetryStep(run: Run): boolean {
 export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' | 'fail-step'; onClose: () => void }): JSX.Element {
   const steps = waitingSteps(run);
   const [step, setStep] = useState(steps[0] ?? '');
+  const [keyWarning, setKeyWarning] = useState('');
   const meant = useExpectedRun();
   const retry = how === 'retry-step';
   return (
@@ -37,9 +38,10 @@ export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' 
         </>
       }
       confirm={retry ? 'Retry the step' : 'Fail the step'}
-      danger={!retry}
+      danger={!retry || keyWarning !== ''}
       form={step}
       send={({ dryRun, key }: Try) => send('POST', ['runs', run.workflow, how], JSON.stringify({ step }), { query: { dryRun, run: meant(run) }, key })}
+      onPlan={planned => setKeyWarning(planned.keyWarning ?? '')}
       onDone={() => {
         announce(retry ? 'The step is being retried' : 'The step has failed');
         onClose();
@@ -47,6 +49,11 @@ export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' 
       onClose={onClose}
       meanwhile={<ConflictNotice run={run} onClose={onClose} />}
     >
+      {keyWarning !== '' && (
+        <p class="notice bad" role="alert">
+          <strong>The step may take effect twice.</strong> The <Text value={keyWarning} max={1000} />.
+        </p>
+      )}
       <p>{retry ? RETRY_EXPLAINED : FAIL_EXPLAINED}</p>
       {run.endedAt !== null && <p class="muted">This creates a new run with the same ID. Earlier steps are not executed again.</p>}
       {steps.length > 1 && (

@@ -4,10 +4,12 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.client.RunTargets;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code workflow retry-step} and {@code fail-step}. */
@@ -42,16 +44,26 @@ abstract class StepCommand implements Callable<Integer> {
             "The name of the side effect (default: all that wait, or have failed the run).")
     private String step = "";
 
+    @Option(
+        names = "--dry-run",
+        description =
+            "Only check whether the retry of a finished run conflicts with its other steps or its parent.")
+    private boolean dryRun;
+
     RetryStep(Screen screen, ConnectionOptions client) {
       super(screen, client);
     }
 
     @Override
-    String decide(RaftoralClient cluster, String id, String requestId) {
-      cluster.retryStep(id, step, requestId);
-      return "retries "
-          + (step.isEmpty() ? "its failed step" : step)
-          + " with the same operation key";
+    Decision decide(RaftoralClient cluster, String id, String requestId) {
+      if (dryRun) {
+        return new Decision(
+            false, "was not retried (dry run)", RunTargets.previewRetry(cluster, id, step));
+      }
+      return new Decision(
+          true,
+          "retries " + (step.isEmpty() ? "its failed step" : step) + " with the same operation key",
+          RunTargets.retryStep(cluster, id, step, requestId));
     }
   }
 
@@ -71,25 +83,29 @@ abstract class StepCommand implements Callable<Integer> {
     }
 
     @Override
-    String decide(RaftoralClient cluster, String id, String requestId) {
+    Decision decide(RaftoralClient cluster, String id, String requestId) {
       cluster.failStep(id, step, requestId);
-      return "receives the last failure of " + step;
+      return new Decision(true, "receives the last failure of " + step, "");
     }
   }
 
-  /** Sends the request, and returns a description of the result. */
-  abstract String decide(RaftoralClient cluster, String id, String requestId);
+  record Decision(boolean accepted, String outcome, String warning) {}
+
+  /** Sends the request, unless this is a dry run. */
+  abstract Decision decide(RaftoralClient cluster, String id, String requestId);
 
   @Override
   public Integer call() {
     try (RaftoralClient cluster = client.connect()) {
-      String outcome = decide(run.of(cluster), id, run.requestId());
+      Decision decision = decide(run.of(cluster), id, run.requestId());
+      var json = Json.object().put("workflow", id).put("accepted", decision.accepted());
+      if (!decision.warning().isEmpty()) {
+        screen.err().println("raftoral: warning: the " + decision.warning());
+        json.put("keyWarning", decision.warning());
+      }
       BlockedNotice blocked = BlockedNotice.of(cluster, id);
-      if (client.json()) {
-        screen.line(
-            Json.text(blocked.addTo(Json.object().put("workflow", id).put("accepted", true))));
-      } else {
-        screen.line(id + " " + outcome);
+      screen.line(client.json() ? Json.text(blocked.addTo(json)) : id + " " + decision.outcome());
+      if (!client.json() && decision.accepted()) {
         keyWarnings(cluster).forEach(warning -> screen.line("Warning: " + warning));
         blocked.print(
             screen,

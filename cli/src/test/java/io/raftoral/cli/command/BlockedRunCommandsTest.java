@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -52,11 +53,44 @@ class BlockedRunCommandsTest {
               }
               return context.receive("ship", String.class);
             });
+    WorkflowType<String, String> item =
+        WorkflowType.of(
+            "item",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context
+                    .sideEffect(
+                        "charge",
+                        String.class,
+                        call -> {
+                          if (fixed.add(call.operationKey())) {
+                            throw new IllegalStateException("504");
+                          }
+                          return "same key";
+                        })
+                    .call());
+    WorkflowType<String, String> batch =
+        WorkflowType.of(
+            "batch",
+            1,
+            String.class,
+            String.class,
+            (context, id) -> {
+              try {
+                return context.startChild(item, id, "").result();
+              } catch (WorkflowFailedException _) {
+                return "1 failed";
+              }
+            });
     node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(data)
+            .register(item.withEdition(2))
+            .register(batch.withEdition(2))
             .register(order.withSuspendOn(List.of(NullPointerException.class)))
             .register(
                 WorkflowType.of(
@@ -155,6 +189,23 @@ class BlockedRunCommandsTest {
         .contains("keep their permits");
     run("workflow", "terminate", "broken");
     await().until(() -> !run("queue", "describe", "orders").out().contains("broken"));
+  }
+
+  @Test
+  void aRetryAndItsDryRunWarnIfTheParentHasContinued() {
+    run("workflow", "start", "batch", "invoices", "--input", "\"invoice-1\"");
+    assertThat(run("workflow", "result", "invoices").out()).contains("1 failed");
+    String warning = "its parent \"invoices\" has continued";
+
+    assertThat(run("workflow", "retry-step", "invoice-1", "--dry-run").err()).contains(warning);
+    assertThat(run("workflow", "retry-step", "invoice-1", "--dry-run", "--json").out())
+        .contains("\"accepted\":false", "\"keyWarning\":");
+    assertThat(run("workflow", "retry-step", "invoice-1", "ship", "--dry-run").err())
+        .contains("not with ship");
+    assertThat(run("workflow", "result", "invoice-1").exitCode()).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run("workflow", "retry-step", "invoice-1").err()).contains(warning);
+    assertThat(run("workflow", "result", "invoice-1").out()).contains("same key");
   }
 
   @Test

@@ -1,8 +1,8 @@
 package io.raftoral.workflow;
 
-import java.util.function.Consumer;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +79,8 @@ public interface ClientProvider {
   }
 
   /** Returns the position of a retry, and reports a risk that does not refuse it. */
-  static long retryPoint(RaftoralClient client, RunDescription run, String step, Consumer<String> onWarning) {
+  static long retryPoint(
+      RaftoralClient client, RunDescription run, String step, Consumer<String> onWarning) {
     return RestartPoint.forRetry(client, run, step, onWarning);
   }
 

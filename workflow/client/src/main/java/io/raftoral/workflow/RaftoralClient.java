@@ -490,8 +490,8 @@ public interface RaftoralClient extends AutoCloseable {
    *   <li>The step is {@code AT_MOST_ONCE}.
    *   <li>The retry would repeat a successful or interrupted step of another branch.
    *   <li>The run's parent or another ancestor has acted on the failure: it has taken a step since
-   *       it received it, has compensated or was restarted, or it now only sleeps, as before its own
-   *       next attempt. Recover that ancestor instead.
+   *       it received it, has compensated or was restarted, or it now only sleeps, as before its
+   *       own next attempt. Recover that ancestor instead.
    *   <li>One of the run's children has been cancelled or terminated.
    *   <li>The run was terminated or cancelled. As an exception, you can retry a cancelled run's
    *       last compensation if it failed.

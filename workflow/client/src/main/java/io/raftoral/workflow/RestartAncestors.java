@@ -1,16 +1,16 @@
 package io.raftoral.workflow;
 
 import io.raftoral.workflow.RestartJournal.Step;
-import java.util.ArrayList;
-import java.util.List;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds an ancestor that has continued after a run's failure. Such an ancestor never learns that the
- * run was resumed, so it may repeat the run's work, or may already have refunded it.
+ * Finds an ancestor that has continued after a run's failure. Such an ancestor never learns that
+ * the run was resumed, so it may repeat the run's work, or may already have refunded it.
  */
 final class RestartAncestors {
   private static final int MAX_NAMED_ANCESTORS = 3;
@@ -109,7 +109,8 @@ final class RestartAncestors {
     }
     return !caught && onlySleeps(parent)
         ? new Conflict("has continued with a sleep since the failure at position " + received, true)
-        : new Conflict("has continued since it received the outcome at position " + received, false);
+        : new Conflict(
+            "has continued since it received the outcome at position " + received, false);
   }
 
   /** A sleep after a failure is how workflow code backs off before its own next attempt. */

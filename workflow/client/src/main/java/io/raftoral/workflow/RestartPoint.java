@@ -4,13 +4,13 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RestartJournal.Step;
 import io.raftoral.workflow.RestartPlan.State;
 import io.raftoral.workflow.base.RestartWarnings;
-import java.util.function.Consumer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -223,7 +223,8 @@ final class RestartPoint {
    * @param onWarning receives a risk that does not refuse the retry
    * @throws RefusedException if that would also repeat other steps, or one may have undone it
    */
-  static long forRetry(RaftoralClient client, RunDescription run, String name, Consumer<String> onWarning) {
+  static long forRetry(
+      RaftoralClient client, RunDescription run, String name, Consumer<String> onWarning) {
     String id = run.summary().workflowId();
     RestartPoint point =
         new RestartPoint(RestartJournal.read(client, id, run.summary().run()), false);
@@ -535,12 +536,14 @@ final class RestartPoint {
     }
   }
 
-  private void checkAncestors(RaftoralClient client, RunDescription run, Consumer<String> onWarning) {
+  private void checkAncestors(
+      RaftoralClient client, RunDescription run, Consumer<String> onWarning) {
     RestartAncestors.Conflict conflict = RestartAncestors.findConflict(client, run);
     if (conflict.acted()) {
       doubt(true, conflict.reason() + ", so recover that workflow instead");
     } else if (!conflict.reason().isEmpty() && doubt.isEmpty()) {
-      onWarning.accept(RestartWarnings.unnoticedRetry(run.summary().workflowId(), conflict.reason()));
+      onWarning.accept(
+          RestartWarnings.unnoticedRetry(run.summary().workflowId(), conflict.reason()));
     }
   }
 

@@ -16,7 +16,6 @@ import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
-import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.Scheduling;
@@ -257,17 +256,13 @@ final class ActionRoutes {
   private HttpAnswer retryStep(Call call) {
     String id = call.path("id");
     String step = Objects.requireNonNullElse(call.body(Step.class).step(), "");
-    if (call.dryRun()) {
-      RunDescription run = client.describe(id);
-      if (run.summary().status().ended()) {
-        var _ = ClientProvider.retryPoint(client, run, step);
-      }
-    }
     Shell shell = command("workflow retry-step", call);
-    return executeUnlessDryRun(
-        call,
-        step.isEmpty() ? shell.about(id) : shell.about(id, step),
-        () -> clientFor(call).retryStep(id, step, call.idempotencyKey()));
+    String command = step.isEmpty() ? shell.about(id) : shell.about(id, step);
+    String keyWarning =
+        call.dryRun()
+            ? RunTargets.previewRetry(client, id, step)
+            : RunTargets.retryStep(clientFor(call), id, step, call.idempotencyKey());
+    return Json.ok(new RestartView(!call.dryRun(), command, "", keyWarning, null));
   }
 
   private HttpAnswer failStep(Call call) {
@@ -489,7 +484,7 @@ final class ActionRoutes {
     }
   }
 
-  /** The result of a restart or its dry run. */
+  /** The result of a restart or a step's retry, or of its dry run. */
   record RestartView(
       boolean done,
       String command,

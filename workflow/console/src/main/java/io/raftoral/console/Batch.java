@@ -40,6 +40,7 @@ final class Batch {
   private final Map<Result, Integer> counts = new EnumMap<>(Result.class);
   private int pendingCount;
   private int storedDetailCount;
+  private int storedWarningCount;
   private int next;
   private int endOfStage;
   private int activeWorkers;
@@ -109,8 +110,9 @@ final class Batch {
         List<Long> runs = head.runs();
         RaftoralClient userClient = client.actingFor(head.by());
         RaftoralClient runClient = runs == null ? userClient : userClient.forRun(runs.get(index));
-        head.task().apply(runClient, head.workflows().get(index), head.requestId(index));
-        record(new BatchFile.Line(index, Result.DONE, null, null), false);
+        String warning =
+            head.task().apply(runClient, head.workflows().get(index), head.requestId(index));
+        record(new BatchFile.Line(index, Result.DONE, null, warning), false);
       } catch (NodeStoppedException e) {
         // The node is shutting down. The remaining runs can be resumed after a restart.
         stop();
@@ -173,9 +175,9 @@ final class Batch {
     codes[index] = line.code() == null ? null : line.code().intern();
     if (line.detail() == null) {
       details[index] = null;
-    } else if (storedDetailCount < MAX_DETAILS) {
+    } else if ((line.outcome() == Result.DONE ? storedWarningCount++ : storedDetailCount++)
+        < MAX_DETAILS) {
       details[index] = line.detail();
-      storedDetailCount++;
     }
     setPending(index, line.outcome() == Result.UNKNOWN);
   }

@@ -75,6 +75,7 @@ final class BatchRoutes {
       @Nullable String signal,
       @Nullable JsonNode value,
       @Nullable Boolean onlyIfSafe,
+      @Nullable Boolean skipWarned,
       @Nullable String step) {}
 
   private HttpAnswer start(Call call) {
@@ -91,7 +92,8 @@ final class BatchRoutes {
             start.position(),
             start.signal(),
             start.value(),
-            start.onlyIfSafe(),
+            // Released programs may pass onlyIfSafe with a retry, which ignores it.
+            action == BatchAction.RETRY_STEP ? start.skipWarned() : start.onlyIfSafe(),
             start.step());
     String command = command(task, start, task.command());
     String user = call.caller().user();

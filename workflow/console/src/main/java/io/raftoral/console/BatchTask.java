@@ -24,7 +24,8 @@ import tools.jackson.databind.JsonNode;
  * @param position for {@code RESTART}; null to restart each run at its suggested point
  * @param signal the signal's name, for {@code SIGNAL}
  * @param value the signal's value
- * @param onlyIfSafe whether {@code RESTART} also refuses runs without a clearly safe point
+ * @param onlyIfSafe whether {@code RESTART} also refuses runs without a clearly safe point, and
+ *     {@code RETRY_STEP} those with a warning
  * @param step the side effect's name, for {@code RETRY_STEP} and {@code FAIL_STEP}
  */
 record BatchTask(
@@ -62,8 +63,9 @@ record BatchTask(
    * Applies the action to one run.
    *
    * @param key the request ID, which deduplicates retries
+   * @return a warning about the applied action; null if there is none
    */
-  void apply(RaftoralClient client, String workflow, String key) {
+  @Nullable String apply(RaftoralClient client, String workflow, String key) {
     switch (action) {
       case CANCEL -> client.cancel(workflow, reasonOrDefault(), key);
       case TERMINATE -> client.terminate(workflow, reasonOrDefault(), key);
@@ -78,10 +80,30 @@ record BatchTask(
           client.restart(workflow, position, key);
         }
       }
-      case RETRY_STEP -> client.retryStep(workflow, stepOrAll(), key);
+      case RETRY_STEP -> {
+        return retryStep(client, workflow, key);
+      }
       case FAIL_STEP -> client.failStep(workflow, stepOrAll(), key);
       case SIGNAL -> client.signal(workflow, name(), key, json());
     }
+    return null;
+  }
+
+  private @Nullable String retryStep(RaftoralClient client, String workflow, String key) {
+    if (Boolean.TRUE.equals(onlyIfSafe)) {
+      RunTargets.retryStep(
+          client,
+          workflow,
+          stepOrAll(),
+          key,
+          warning -> {
+            throw new RefusedException(
+                RefusedException.Code.BAD_REQUEST, "skipped, because the " + warning);
+          });
+      return null;
+    }
+    String warning = RunTargets.retryStep(client, workflow, stepOrAll(), key);
+    return warning.isEmpty() ? null : "warning: the " + warning;
   }
 
   private RestartPlan plan(RaftoralClient client, String workflow) {

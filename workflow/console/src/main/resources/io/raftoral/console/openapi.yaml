@@ -1978,6 +1978,7 @@ components:
         done: {type: boolean, description: "False for a dry run"}
         answer: {description: "The result of an update-with-start"}
         command: {type: string, description: "The equivalent `raftoral` command, for a POSIX shell"}
+        keyWarning: {type: string, description: "For `retry-step`: which ancestor has continued after the failure, and may repeat the step with a new operation key"}
 
     Answered:
       type: object
@@ -2066,6 +2067,7 @@ components:
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
         onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning"}
+        skipWarned: {type: boolean, description: "For `RETRY_STEP`: refuse runs whose retry has a `keyWarning`. Otherwise the warning is the `detail` of their outcome"}
         step: {type: string, description: "The side effect's name; required for `FAIL_STEP`, optional for `RETRY_STEP`"}
         signal: {type: string, description: "The signal's name, for `SIGNAL`"}
         value: {description: "The signal's value"}

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 @Timeout(120)
 class StepRoutesTest {
@@ -46,6 +48,13 @@ class StepRoutesTest {
       return switch (kind) {
         case "waiting task" -> Workflow.task(DEBIT, "").thenWait().call();
         case "failing task" -> Workflow.task(DEBIT, "").call();
+        case "batch" -> {
+          try {
+            yield Workflow.startChild(Order::run, "item", "failing task").result();
+          } catch (WorkflowFailedException _) {
+            yield "1 failed";
+          }
+        }
         default ->
             Workflow.saga(
                 saga -> {
@@ -149,6 +158,44 @@ class StepRoutesTest {
       assertThat(keys).hasSize(3);
       awaitWaiting();
     }
+  }
+
+  @Test
+  void everyRetryOfAChildWhoseParentHasContinuedWarns() {
+    String warning = "its parent \"batch\" has continued";
+    try (Worker _ = node.client().worker().handle(DEBIT, (_, call) -> book(call)).start()) {
+      assertThat(node.client().start(Order::run, "batch", "batch").result()).isEqualTo("1 failed");
+      long run = node.client().describe("item").summary().run();
+
+      assertThat(keyWarning("/runs/item/retry-step?dryRun=true")).contains(warning);
+      assertThat(retryInBatch(true, "REFUSED")).contains(warning);
+      assertThat(node.client().describe("item").summary().run()).isEqualTo(run);
+
+      assertThat(keyWarning("/runs/item/retry-step")).contains(warning);
+      assertThatThrownBy(node.client().handle("item")::result).hasMessageContaining("504");
+      down = false;
+      assertThat(retryInBatch(false, "DONE")).contains(warning);
+      assertThat(node.client().handle("item", String.class).result()).isEqualTo("receipt");
+      assertThat(keys).hasSize(1);
+    }
+  }
+
+  private String keyWarning(String path) {
+    return console.post(path, null).json().path("keyWarning").asString("");
+  }
+
+  /** Returns the detail of the outcome. */
+  private String retryInBatch(boolean skipWarned, String expected) {
+    String body =
+        "{\"action\": \"RETRY_STEP\", \"ids\": [\"item\"], \"%s\": true}"
+            .formatted(skipWarned ? "skipWarned" : "onlyIfSafe");
+    String batch = "/batches/" + console.post("/batches", body).json().get("batch").asString();
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> console.get(batch).body().contains("FINISHED"));
+    JsonNode outcome = console.get(batch + "/outcomes").json().get("outcomes").get(0);
+    assertThat(outcome.get("outcome").asString()).isEqualTo(expected);
+    return outcome.get("detail").asString();
   }
 
   @Test

@@ -21,7 +21,6 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.ValueDeserializer;
@@ -169,9 +168,8 @@ class ReleasedStepsTest {
                 String.class,
                 String.class,
                 (context, _) ->
-                    context
-                        .all(
-items,
+                    context.all(
+                            items,
                             seconds -> {
                               try {
                                 return context
@@ -181,7 +179,7 @@ items,
                                 return "failed";
                               }
                             })
- + (awaitsReview ? context.receive("reviewed", String.class) : ""))
+                        + (awaitsReview ? context.receive("reviewed", String.class) : ""))
             .withEdition(2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(item, batch).open()) {
       var _ = cluster.start(batch, "batch", "");

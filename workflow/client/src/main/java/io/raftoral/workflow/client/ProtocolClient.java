@@ -1,5 +1,6 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ChangePage;
 import io.raftoral.workflow.ClientCall;
@@ -63,7 +64,6 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.worker.WorkerBuilder;
-import io.raftoral.proto.log.QueuedLog;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -568,7 +568,8 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public void retryStep(String id, String step, String requestId) {
-    retryStep(id, step, requestId, warning -> QueuedLog.of(ProtocolClient.class).warn("the {}", warning));
+    retryStep(
+        id, step, requestId, warning -> QueuedLog.of(ProtocolClient.class).warn("the {}", warning));
   }
 
   void retryStep(String id, String step, String requestId, Consumer<String> onWarning) {

@@ -1,13 +1,13 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
-import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.RunDescription;
-import java.util.function.Consumer;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.StringJoiner;
+import java.util.function.Consumer;
 
 /** Binds the requests of operator tools to the run that they have inspected. */
 public final class RunTargets {
@@ -39,7 +39,8 @@ public final class RunTargets {
   }
 
   /** Retries a step. {@code onWarning} is called first, and can prevent the retry by throwing. */
-  public static void retryStep(RaftoralClient client, String id, String step, String requestId, Consumer<String> onWarning) {
+  public static void retryStep(
+      RaftoralClient client, String id, String step, String requestId, Consumer<String> onWarning) {
     if (client instanceof ProtocolClient protocol) {
       protocol.retryStep(id, step, requestId, onWarning);
     } else {

@@ -10,8 +10,8 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.client.RunTargets;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -27,7 +27,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A child's step is retried only while no ancestor has acted on its failure, and with a warning if one still may. */
+/**
+ * A child's step is retried only while no ancestor has acted on its failure, and with a warning if
+ * one still may.
+ */
 class ChildStepRetryTest {
   private static final Pattern CHILD = Pattern.compile("retryStep on child \"(.*?)\"");
   private static final Pattern POSITION = Pattern.compile("restart it from position (\\d+)");
@@ -39,12 +42,12 @@ class ChildStepRetryTest {
       Rules.EDITION_2.type(
           "child",
           (context, depth) ->
-switch (depth) {
- case "0" -> call(context, "charge");
- case "1", "2" -> pay(context, Integer.parseInt(depth) - 1);
- case "batch" -> batch(context, "PT1S", true);
- default -> pause(context, Duration.parse(depth));
-});
+              switch (depth) {
+                case "0" -> call(context, "charge");
+                case "1", "2" -> pay(context, Integer.parseInt(depth) - 1);
+                case "batch" -> batch(context, "PT1S", true);
+                default -> pause(context, Duration.parse(depth));
+              });
 
   enum Reaction {
     SLEEPS,
@@ -158,28 +161,37 @@ switch (depth) {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aboveABatchThatHasReturnedOnlyACompensationPreventsTheRetry(boolean compensates) {
-    run(context -> context.saga(saga -> {
-      saga.compensateWith(() -> call(context, "refund"));
-      String report = context.startChild(child, "batch", "batch").result();
-      if (compensates) {
-        throw new IllegalStateException(report);
-      }
-      return call(context, "report");
-    }));
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(() -> call(context, "refund"));
+                  String report = context.startChild(child, "batch", "batch").result();
+                  if (compensates) {
+                    throw new IllegalStateException(report);
+                  }
+                  return call(context, "report");
+                }));
     assertRetryAfter(compensates ? Reaction.REFUNDS : Reaction.RETURNS);
   }
 
   @Test
   void aBatchThatAwaitsAnotherItemWithATimeoutOnlyWarns() {
-    run(context -> context.race(List.<Callable<String>>of(
-        () -> batch(context, "PT1H", true), () -> pause(context, Duration.ofDays(1)))));
+    run(
+        context ->
+            context.race(
+                List.<Callable<String>>of(
+                    () -> batch(context, "PT1H", true), () -> pause(context, Duration.ofDays(1)))));
     assertRetriedWithWarning("\"w\" has continued");
   }
 
   @Test
   void aRepeatUnderTheSameChildIdDoesNotChargeAgain() {
-    run(context -> outcome(context.startChild(child, "c0", "0"))
-        + context.receive("again", String.class) + outcome(context.startChild(child, "c0", "0")));
+    run(
+        context ->
+            outcome(context.startChild(child, "c0", "0"))
+                + context.receive("again", String.class)
+                + outcome(context.startChild(child, "c0", "0")));
     assertRetriedWithWarning("\"w\" has continued");
     cluster.client.signal("w", "again", "request", "\"\"");
     cluster.assertBooked("charge");
@@ -188,13 +200,17 @@ switch (depth) {
 
   @Test
   void aCompensationThatAwaitsASignalWarns() {
-    run(context -> context.saga(saga -> {
-      saga.compensateWith(() -> {
-        outcome(context.startChild(child, "c0", "0"));
-        context.receive("fallback", String.class);
-      });
-      throw new IllegalStateException("sold out");
-    }));
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(
+                      () -> {
+                        outcome(context.startChild(child, "c0", "0"));
+                        context.receive("fallback", String.class);
+                      });
+                  throw new IllegalStateException("sold out");
+                }));
     assertRetriedWithWarning("its compensation may have caught the failure");
   }
 
@@ -288,7 +304,9 @@ switch (depth) {
   private void assertRetriedWithWarning(String reason) {
     var keys = cluster.calls.stream().map(call -> call.operationKey()).toList();
     String preview = RunTargets.previewRetry(cluster.client, "c0", "");
-    assertThat(RunTargets.retryStep(cluster.client, "c0", "", "retry")).contains(reason).isEqualTo(preview);
+    assertThat(RunTargets.retryStep(cluster.client, "c0", "", "retry"))
+        .contains(reason)
+        .isEqualTo(preview);
     cluster.racing.nodes.advance(10_000);
     assertThat(cluster.client.describe("c0").summary().status()).isEqualTo(RunStatus.COMPLETED);
     assertThat(cluster.calls.getLast().operationKey()).isIn(keys);
