@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import tools.jackson.databind.JavaType;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.math.BigDecimal;
 import java.util.Comparator;
@@ -22,7 +23,7 @@ import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.type.MapType;
 import tools.jackson.databind.util.NameTransformer;
 
-/** Preserves decimals in map keys and JSON trees. Only values that would be lost get other JSON. */
+/** Preserves decimals in map keys, JSON trees and untyped optionals. Only values that would be lost get other JSON. */
 final class ExactDecimals extends ValueSerializerModifier {
   private static final long serialVersionUID = 1L;
 
@@ -42,7 +43,9 @@ final class ExactDecimals extends ValueSerializerModifier {
   @Override
   public ValueSerializer<?> modifySerializer(
       SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> usual) {
-    return JsonNode.class.isAssignableFrom(bean.getBeanClass()) ? new Tree(usual) : usual;
+    JavaType type = bean.getType();
+    boolean isUntyped = type.isReferenceType() && ExactNumbers.isUntyped(type.getContentType());
+    return isUntyped || type.isTypeOrSubTypeOf(JsonNode.class) ? new Tree(usual) : usual;
   }
 
   /** Jackson sorts a map by copying it into a {@code TreeMap}, which merges 0.2 and 0.20. */
@@ -72,7 +75,7 @@ final class ExactDecimals extends ValueSerializerModifier {
     }
   }
 
-  /** A tree reads a fraction as a double, unless it is an {@link ExactNumbers.Decimal}. */
+  /** Untyped JSON reads a fraction as a double, unless it is an {@link ExactNumbers.Decimal}. */
   private static final class Tree extends Elements.Prepared {
     Tree(ValueSerializer<?> usual) {
       super(usual, (value, context) -> value);

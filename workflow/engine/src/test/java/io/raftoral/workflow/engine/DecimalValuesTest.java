@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftoral.workflow.payload.Payloads;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -58,6 +60,33 @@ class DecimalValuesTest {
                   .decimalValue())
           .isEqualByComparingTo(amount);
     }
+  }
+
+  record Attribute(Optional<Object> value) {}
+
+  @Test
+  void aDecimalInAnUntypedOptionalIsNotRounded() {
+    for (int scale = 1; scale <= 60; scale++) {
+      Attribute value = new Attribute(Optional.of(BigDecimal.valueOf(1_234_567_890_123_456_789L, scale)));
+      assertThat(copy(CODEC, Attribute.class, value)).isEqualTo(value);
+      assertThat(copy(Payloads.ofRequests(), Attribute.class, value)).isEqualTo(value);
+    }
+  }
+
+  record Optionals(
+      Optional<Object> price,
+      List<Optional<BigDecimal>> declared,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Object> absent,
+      @JsonUnwrapped Optional<Object> unwrapped,
+      @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME) Optional<Object> named) {}
+
+  @Test
+  void otherOptionalsKeepTheirJson() {
+    Optional<Object> taxes = Optional.of(new Taxes(Map.of()));
+    Optionals value = new Optionals(Optional.of(new BigDecimal("19.90")), List.of(Optional.of(new BigDecimal("1.234567890123456789"))), Optional.empty(), taxes, taxes);
+
+    assertThat(Payloads.text(Payloads.of(Format.EIGHTH).encode("it", Optionals.class, value)))
+        .isEqualTo(Payloads.text(Payloads.of(Format.SEVENTH).encode("it", Optionals.class, value)));
   }
 
   record Unaffected(
