@@ -33,12 +33,12 @@ import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -230,13 +230,13 @@ public final class Registration {
     }
 
     @Override
-    public Set<String> voidEffects() {
-      Set<String> names = new TreeSet<>();
+    public Map<Method, String> effects() {
+      Map<Method, String> names = new TreeMap<>(Comparator.comparing(Method::toString));
       for (Class<?> each = workflow.type(); each != null; each = each.getSuperclass()) {
         for (Method method : each.getDeclaredMethods()) {
           SideEffect effect = method.getAnnotation(SideEffect.class);
-          if (effect != null && method.getReturnType() == void.class) {
-            names.add(effect.name().isEmpty() ? method.getName() : effect.name());
+          if (effect != null) {
+            names.put(method, effect.name().isEmpty() ? method.getName() : effect.name());
           }
         }
       }

@@ -3,7 +3,6 @@ package io.raftoral.workflow.bytecode;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Exposes the handlers, replicated fields and side effects that an annotated workflow class
@@ -19,6 +18,6 @@ public interface DeclaredNames {
   /** The types of the replicated fields, by variable name. */
   Map<String, Type> variables();
 
-  /** The names of the side effects that return nothing. */
-  Set<String> voidEffects();
+  /** The name of each side effect method. */
+  Map<Method, String> effects();
 }

@@ -29,6 +29,7 @@ public final class PayloadScanner {
 
   private static final String TYPE_REF = "io.raftoral.workflow.TypeRef";
   private static final String TASK_TYPE = "io.raftoral.workflow.TaskType";
+  private static final String WORKFLOW_TYPE = "io.raftoral.workflow.WorkflowType";
   private static final Set<String> COLLECTIONS =
       Set.of("io/raftoral/workflow/ReplicatedList", "io/raftoral/workflow/ReplicatedMap");
   private static final Set<String> RECEIVERS = Set.of("onSignal", "onUpdate", "receive", "poll");
@@ -39,6 +40,7 @@ public final class PayloadScanner {
    * @param messages the types as which each signal or update is read
    * @param computesNames whether the code also receives messages whose names are not known
    * @param types the payload types of messages, variables, completions and tasks
+   * @param results further types that the code names, such as results of side effects and children
    * @param collections the names of replicated collections; includes {@link #COMPUTED} if the name
    *     of any variable is computed
    */
@@ -47,6 +49,7 @@ public final class PayloadScanner {
       boolean computesNames,
       Set<String> variables,
       List<Type> types,
+      List<Type> results,
       Set<String> collections) {}
 
   private static final ClassValue<Uses> CACHE =
@@ -56,7 +59,12 @@ public final class PayloadScanner {
           PayloadScanner scan = new PayloadScanner(type);
           MarkerScanner.visitCode(type, scan::scanMethod);
           return new Uses(
-              scan.messages, scan.computesNames, scan.variables, scan.types, scan.collections);
+              scan.messages,
+              scan.computesNames,
+              scan.variables,
+              scan.types,
+              scan.results,
+              scan.collections);
         }
       };
 
@@ -65,6 +73,7 @@ public final class PayloadScanner {
   private final Set<String> variables = new TreeSet<>();
   private final List<Type> types = new ArrayList<>();
   private final Set<String> collections = new TreeSet<>();
+  private final List<Type> results = new ArrayList<>();
   private boolean computesNames;
 
   private PayloadScanner(Class<?> root) {
@@ -92,7 +101,11 @@ public final class PayloadScanner {
         collections.add(previous instanceof String constant ? constant : COMPUTED);
       }
       Type literal = typeLiteral(instruction);
-      if (literal != null) {
+      if (literal != null
+          && instruction instanceof FieldInstruction field
+          && nameOf(field.typeSymbol()).equals(WORKFLOW_TYPE)) {
+        results.add(literal);
+      } else if (literal != null) {
         if (literals.isEmpty() && previous instanceof String constant) {
           name = constant;
         }
@@ -124,6 +137,8 @@ public final class PayloadScanner {
         || Set.of("replicated", "completion", "task").contains(method)
         || nameOf(call.typeSymbol().returnType()).equals(TASK_TYPE)) {
       types.addAll(literals);
+    } else if (isApi || nameOf(call.owner().asSymbol()).equals(WORKFLOW_TYPE)) {
+      results.addAll(literals);
     }
     return isApi
         || call.type().stringValue().contains("Ljava/lang/Class;")
@@ -137,7 +152,7 @@ public final class PayloadScanner {
         return load(type);
       }
       if (instruction instanceof FieldInstruction field
-          && Set.of(TYPE_REF, TASK_TYPE).contains(nameOf(field.typeSymbol()))) {
+          && Set.of(TYPE_REF, TASK_TYPE, WORKFLOW_TYPE).contains(nameOf(field.typeSymbol()))) {
         return lastArgument(
             load(field.owner().asSymbol())
                 .getDeclaredField(field.name().stringValue())

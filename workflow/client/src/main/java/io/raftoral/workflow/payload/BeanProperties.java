@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,29 +82,48 @@ public record BeanProperties(
   /** Like {@link #reachableFrom(Collection)}, for the properties whose type matches a filter. */
   public static SortedMap<String, Set<String>> reachableFrom(
       Collection<Type> roots, Predicate<Type> filter) {
+    SortedMap<String, Set<String>> classes = new TreeMap<>();
+    for (JavaType type : typesIn(roots)) {
+      BeanProperties bean = of(type.getRawClass());
+      Set<String> names = new TreeSet<>(bean.types.keySet());
+      names.removeIf(name -> !filter.test(bean.types.get(name)));
+      if (!names.isEmpty()) {
+        classes.put(nameOf(type.getRawClass()), names);
+      }
+    }
+    return classes;
+  }
+
+  /** Returns the constants of each enum that such values may have as set elements or map keys. */
+  public static Map<String, List<String>> enumKeysIn(Collection<Type> roots) {
+    Map<String, List<String>> enums = new TreeMap<>();
+    for (JavaType type : typesIn(roots)) {
+      JavaType key = type.isTypeOrSubTypeOf(Set.class) ? type.getContentType() : type.getKeyType();
+      if (key != null && key.getRawClass().getEnumConstants() instanceof Enum<?>[] constants) {
+        enums.put(nameOf(key.getRawClass()), Stream.of(constants).map(Enum::name).toList());
+      }
+    }
+    return enums;
+  }
+
+  private static Set<JavaType> typesIn(Collection<Type> roots) {
     Deque<JavaType> pending = new ArrayDeque<>();
     roots.stream()
         .flatMap(
             root -> root instanceof Payloads.Parts parts ? parts.types().stream() : Stream.of(root))
         .forEach(root -> pending.add(Mappers.PRESENT.constructType(root)));
-    SortedMap<String, Set<String>> classes = new TreeMap<>();
-    Set<JavaType> seen = new HashSet<>();
+    Set<JavaType> seen = new LinkedHashSet<>();
     while (!pending.isEmpty() && seen.size() < MAX_TYPES) {
       JavaType type = pending.remove();
       if (seen.add(type)) {
         BeanProperties bean = of(type.getRawClass());
-        Set<String> names = new TreeSet<>(bean.types.keySet());
-        names.removeIf(name -> !filter.test(bean.types.get(name)));
-        if (!names.isEmpty()) {
-          classes.put(nameOf(type.getRawClass()), names);
-        }
         pending.addAll(bean.types.values());
         pending.addAll(type.getBindings().getTypeParameters());
         Optional.ofNullable(type.getContentType()).ifPresent(pending::add);
         bean.subtypes.forEach(subtype -> pending.add(Mappers.PRESENT.constructType(subtype)));
       }
     }
-    return classes;
+    return seen;
   }
 
   /** The name of a class as it was compiled. */

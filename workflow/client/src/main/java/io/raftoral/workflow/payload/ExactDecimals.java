@@ -1,6 +1,5 @@
 package io.raftoral.workflow.payload;
 
-import tools.jackson.databind.JavaType;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.math.BigDecimal;
 import java.util.Comparator;
@@ -14,6 +13,7 @@ import tools.jackson.core.util.JsonGeneratorDelegate;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.JacksonModule;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
@@ -23,7 +23,10 @@ import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.type.MapType;
 import tools.jackson.databind.util.NameTransformer;
 
-/** Preserves decimals in map keys, JSON trees and untyped optionals. Only values that would be lost get other JSON. */
+/**
+ * Preserves decimals in map keys, JSON trees and untyped optionals. Only values that would be lost
+ * get other JSON.
+ */
 final class ExactDecimals extends ValueSerializerModifier {
   private static final long serialVersionUID = 1L;
 

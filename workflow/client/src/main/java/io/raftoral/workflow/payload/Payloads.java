@@ -31,6 +31,7 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Encodes and decodes values as JSON with Jackson. Supports records, sealed types, {@code
@@ -100,6 +101,7 @@ public final class Payloads {
   private final Payloads trusted;
 
   private final JsonMapper mapper;
+  private final JsonMapper decoder;
   private final ObjectWriter writer;
   private final ObjectWriter stableWriter;
 
@@ -115,15 +117,25 @@ public final class Payloads {
   }
 
   private Payloads(JsonMapper mapper, OnLoss onLoss, boolean isTrusted, boolean hasFirstChecks) {
+    this(mapper, mapper, onLoss, isTrusted, hasFirstChecks);
+  }
+
+  private Payloads(
+      JsonMapper mapper,
+      JsonMapper decoder,
+      OnLoss onLoss,
+      boolean isTrusted,
+      boolean hasFirstChecks) {
+    this.decoder = decoder;
     this.hasFirstChecks = hasFirstChecks;
     trusted =
         isTrusted || onLoss == OnLoss.IGNORE
             ? this
-            : new Payloads(mapper, onLoss, true, hasFirstChecks);
+            : new Payloads(mapper, decoder, onLoss, true, hasFirstChecks);
     this.onLoss = onLoss;
     rejecting =
         onLoss == OnLoss.WARN
-            ? new Payloads(mapper, OnLoss.REJECT, isTrusted, hasFirstChecks)
+            ? new Payloads(mapper, decoder, OnLoss.REJECT, isTrusted, hasFirstChecks)
             : this;
     this.mapper = mapper;
     writer =
@@ -150,6 +162,14 @@ public final class Payloads {
    */
   public static Payloads of(int format, boolean isLossless, boolean isEighth) {
     return isEighth ? EIGHTH : of(format, isLossless);
+  }
+
+  /** Creates a format 8 codec that reads sets and maps of these enums in the given orders. */
+  public static Payloads withEnumOrders(Map<String, List<String>> orders) {
+    SimpleModule module =
+        new SimpleModule("raftoral-enum-order").setDeserializerModifier(new EnumOrder(orders));
+    JsonMapper decoder = Mappers.EIGHTH.rebuild().addModule(module).build();
+    return new Payloads(Mappers.EIGHTH, decoder, OnLoss.WARN, false, false);
   }
 
   /** Returns the codec of a run whose journal started before format 8. */
@@ -468,7 +488,7 @@ public final class Payloads {
     return readers.computeIfAbsent(
         type,
         valueType ->
-            mapper
+            decoder
                 .readerFor(mapper.constructType(valueType))
                 // A node must not accept a request that a run of an older format cannot read.
                 .withAttribute(

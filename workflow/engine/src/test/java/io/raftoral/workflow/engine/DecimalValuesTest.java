@@ -67,7 +67,8 @@ class DecimalValuesTest {
   @Test
   void aDecimalInAnUntypedOptionalIsNotRounded() {
     for (int scale = 1; scale <= 60; scale++) {
-      Attribute value = new Attribute(Optional.of(BigDecimal.valueOf(1_234_567_890_123_456_789L, scale)));
+      Attribute value =
+          new Attribute(Optional.of(BigDecimal.valueOf(1_234_567_890_123_456_789L, scale)));
       assertThat(copy(CODEC, Attribute.class, value)).isEqualTo(value);
       assertThat(copy(Payloads.ofRequests(), Attribute.class, value)).isEqualTo(value);
     }
@@ -83,7 +84,13 @@ class DecimalValuesTest {
   @Test
   void otherOptionalsKeepTheirJson() {
     Optional<Object> taxes = Optional.of(new Taxes(Map.of()));
-    Optionals value = new Optionals(Optional.of(new BigDecimal("19.90")), List.of(Optional.of(new BigDecimal("1.234567890123456789"))), Optional.empty(), taxes, taxes);
+    Optionals value =
+        new Optionals(
+            Optional.of(new BigDecimal("19.90")),
+            List.of(Optional.of(new BigDecimal("1.234567890123456789"))),
+            Optional.empty(),
+            taxes,
+            taxes);
 
     assertThat(Payloads.text(Payloads.of(Format.EIGHTH).encode("it", Optionals.class, value)))
         .isEqualTo(Payloads.text(Payloads.of(Format.SEVENTH).encode("it", Optionals.class, value)));

@@ -47,6 +47,7 @@ public final class SchemaChanges {
   private final List<TypeSchema> allSchemas;
 
   private final boolean classesDiffer;
+  private final EnumHistory enums;
 
   /** The signals and updates that an earlier build accepted and this build does not. */
   private final Set<String> retiredMessages = new TreeSet<>();
@@ -60,6 +61,8 @@ public final class SchemaChanges {
     this.version = version;
     this.local = local;
     this.history = history;
+    enums =
+        new EnumHistory(history.stream().filter(each -> each.version == version).toList(), local);
     List<TypeSchema> deployed = history.stream().map(Period::schema).toList();
     allSchemas =
         Stream.concat(
@@ -83,6 +86,11 @@ public final class SchemaChanges {
       }
     }
     retiredMessages.removeIf(local::accepts);
+  }
+
+  /** Returns the codec that decodes values for a run's code. May read the store. */
+  public Payloads payloads(StateReader reader, RunInfo run) {
+    return enums.payloads(reader, run);
   }
 
   /** Whether the cluster has recorded any schema of the type. */
@@ -295,15 +303,7 @@ public final class SchemaChanges {
     if (!haveParametersChanged(DeclaredNames.ENTRY)) {
       return null;
     }
-    RunInfo first = run;
-    while (first.lineage().isRestart()) {
-      RunInfo source = reader.lineages().previous(first);
-      if (source == null) {
-        break;
-      }
-      first = source;
-    }
-    RunInfo writer = first;
+    RunInfo writer = beforeRestarts(reader, run);
     Schedule schedule =
         writer.lineage().isStart() && !writer.origin().schedule().isEmpty()
             ? reader.schedule(writer.origin().schedule())
@@ -314,6 +314,19 @@ public final class SchemaChanges {
             DeclaredNames.ENTRY,
             period ->
                 period.version == writer.version() && period.since.firstRun() <= writer.run());
+  }
+
+  /** Follows a run's restarts back to the earliest source that is still stored. */
+  static RunInfo beforeRestarts(StateReader reader, RunInfo run) {
+    RunInfo first = run;
+    while (first.lineage().isRestart()) {
+      RunInfo source = reader.lineages().previous(first);
+      if (source == null) {
+        break;
+      }
+      first = source;
+    }
+    return first;
   }
 
   private static long inputsKnownSinceMs(Schedule schedule) {

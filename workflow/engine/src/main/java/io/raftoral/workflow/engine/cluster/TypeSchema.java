@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
@@ -10,6 +11,7 @@ import io.raftoral.workflow.payload.BeanProperties;
 import io.raftoral.workflow.payload.NumberMeaning;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.FormatFeature;
+import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -35,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param parameterTypes how each parameter of each method interprets a JSON number, for example as
  *     a number or as a time
  * @param voidEffects the names of the side effects that return nothing
+ * @param enums the constants of each enum that is a set element or map key, in declaration order
  */
 record TypeSchema(
     Map<String, Set<String>> classes,
@@ -44,10 +47,11 @@ record TypeSchema(
     Set<String> variables,
     Map<String, Set<String>> numbers,
     Map<String, List<NumberMeaning>> parameterTypes,
-    Set<String> voidEffects) {
+    Set<String> voidEffects,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, List<String>> enums) {
   static final TypeSchema UNKNOWN =
       new TypeSchema(
-          Map.of(), Map.of(), Set.of(), Set.of(), Set.of(), Map.of(), Map.of(), Set.of());
+          Map.of(), Map.of(), Set.of(), Set.of(), Set.of(), Map.of(), Map.of(), Set.of(), Map.of());
 
   TypeSchema {
     classes = Map.copyOf(classes);
@@ -58,6 +62,7 @@ record TypeSchema(
     voidEffects = Set.copyOf(voidEffects);
     numbers = Map.copyOf(numbers);
     parameterTypes = Map.copyOf(parameterTypes);
+    enums = enums == null ? Map.of() : Map.copyOf(enums);
   }
 
   static TypeSchema of(WorkflowType<?, ?> type) {
@@ -73,7 +78,16 @@ record TypeSchema(
     Set<String> variables = new TreeSet<>(uses.variables());
     Map<String, List<String>> parameters = new TreeMap<>();
     Map<String, List<NumberMeaning>> parameterTypes = new TreeMap<>();
+    List<Type> decoded = new ArrayList<>(uses.results());
+    Set<String> voidEffects = new TreeSet<>();
     if (type.code() instanceof DeclaredNames declared) {
+      for (Map.Entry<Method, String> effect : declared.effects().entrySet()) {
+        if (effect.getKey().getReturnType() == void.class) {
+          voidEffects.add(effect.getValue());
+        } else {
+          decoded.add(effect.getKey().getGenericReturnType());
+        }
+      }
       variables.addAll(declared.variables().keySet());
       payloads.addAll(declared.variables().values());
       declared
@@ -90,6 +104,7 @@ record TypeSchema(
                 }
               });
     }
+    decoded.addAll(0, payloads);
     return new TypeSchema(
         BeanProperties.reachableFrom(payloads),
         parameters,
@@ -99,7 +114,8 @@ record TypeSchema(
         BeanProperties.reachableFrom(
             payloads, each -> NumberMeaning.of(each) == NumberMeaning.NUMBER),
         parameterTypes,
-        type.code() instanceof DeclaredNames names ? names.voidEffects() : Set.of());
+        voidEffects,
+        BeanProperties.enumKeysIn(decoded));
   }
 
   /** Returns {@link #UNKNOWN} for a schema that this release cannot read. */

@@ -421,7 +421,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       report.counts().forEach(effect.counts()::add);
       if (result instanceof Result.Value value) {
         T decoded =
-            (T) context.payloads().decode("the result of " + type, type.resultType(), value.json());
+            (T) context.decoder().decode("the result of " + type, type.resultType(), value.json());
         boolean canonical =
             context.encodeResult(
                         "what effect " + type.name() + " returned", type.resultType(), decoded)

@@ -129,7 +129,7 @@ final class ResultCodec<T extends @Nullable Object> {
   }
 
   private @Nullable Object read(Result.Value value) {
-    return (fromWorker ? context.payloads() : context.payloads().trusted())
+    return (fromWorker ? context.decoder() : context.decoder().trusted())
         .decodeResult(() -> "the outcome of " + kind + " " + name, type, value.json());
   }
 

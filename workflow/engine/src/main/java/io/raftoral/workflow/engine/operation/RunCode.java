@@ -339,7 +339,7 @@ public final class RunCode implements RunProgram {
     byte[] json = readInput(context.branch());
     try {
       Object input =
-          info.inputPayloads(inputType, json)
+          info.inputPayloads(context.decoder(), inputType, json)
               .decode("the input of " + info.workflowId(), inputType, json);
       new StoredValues(context).checkInput(inputType, input, json);
       inputHasUnknownProperties =

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.InboxIndex;
@@ -31,6 +32,9 @@ abstract class RunEnvironment {
   final RunInfo info;
   final RunServices services;
   final Payloads payloads;
+
+  /** Found on first use, because that may read the store. */
+  private volatile @Nullable Payloads decoder;
 
   RunEnvironment(Incarnation incarnation, RunInfo info, RunServices services) {
     this.incarnation = incarnation;
@@ -74,6 +78,16 @@ abstract class RunEnvironment {
   /** Returns the payload codec for this run's format. */
   Payloads payloads() {
     return payloads;
+  }
+
+  /** Returns the codec that decodes values for workflow code, in this run's enum order. */
+  Payloads decoder() {
+    Payloads found = decoder;
+    if (found == null) {
+      SchemaChanges changes = services.capabilities().deployments().schemas().changes(info);
+      decoder = found = changes.payloads(services.reader(), info);
+    }
+    return found;
   }
 
   /** Returns the codec for values from workflow code, which in edition 2 must not lose state. */

@@ -300,7 +300,7 @@ final class SignalDispatcher {
     if (strict) {
       context.payloads().checkFields(what, type, json);
     }
-    Object value = context.payloads().decode(what, type, json);
+    Object value = context.decoder().decode(what, type, json);
     new StoredValues(context).checkMessage(entry, type, value, json);
     return value;
   }

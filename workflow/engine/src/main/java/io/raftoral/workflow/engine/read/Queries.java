@@ -366,7 +366,7 @@ final class Queries {
     private @Nullable Object decodeInput(Type type) {
       String what = "the input of " + info.workflowId();
       byte[] plain = open(what, info.input());
-      return decodePlain(info.inputPayloads(type, plain), what, type, plain);
+      return decodePlain(info.inputPayloads(payloads(), type, plain), what, type, plain);
     }
 
     private @Nullable Object decode(Payloads payloads, String what, Type type, byte[] json) {

@@ -580,10 +580,10 @@ public record RunInfo(
   }
 
   /** Returns the codec that reads this run's input, which may be older than the run. */
-  public Payloads inputPayloads(Type inputType, byte[] json) {
+  public Payloads inputPayloads(Payloads usual, Type inputType, byte[] json) {
     return origin.schedule().isEmpty()
-        ? payloads()
-        : payloads().forScheduleInput(origin.schedule(), inputType, json);
+        ? usual
+        : usual.forScheduleInput(origin.schedule(), inputType, json);
   }
 
   /** Returns the codec of this run's values. */

@@ -1,0 +1,88 @@
+package io.raftoral.workflow.engine.cluster;
+
+import io.raftoral.workflow.engine.cluster.SchemaChanges.Period;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueWarnings;
+import io.raftoral.workflow.wire.RunFeature;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * Gives each run of one type version the order of enum constants that was deployed when it started.
+ * The journal matches steps by position, so a loop in another order would repeat and omit some.
+ */
+final class EnumHistory {
+  /** The orders that differ from this build's, by the first run to which they apply. */
+  private final NavigableMap<Long, Map<String, List<String>>> reordered = new TreeMap<>();
+
+  private final Map<Map<String, List<String>>, Payloads> codecs = new ConcurrentHashMap<>();
+  private final boolean isUnchanged;
+
+  EnumHistory(List<Period> periods, TypeSchema local) {
+    List<TypeSchema> builds =
+        Stream.concat(periods.stream().map(Period::schema), Stream.of(local)).toList();
+    for (int i = 0; i < periods.size(); i++) {
+      Map<String, List<String>> orders = new TreeMap<>();
+      for (String name : local.enums().keySet()) {
+        orders.put(name, firstOrder(name, builds.subList(i, builds.size())));
+      }
+      local.enums().forEach(orders::remove);
+      reordered.put(i == 0 ? 0 : periods.get(i).since().firstRun(), orders);
+    }
+    isUnchanged = reordered.values().stream().allMatch(Map::isEmpty);
+  }
+
+  /** Returns the first build's order. A later constant follows the one after which it was added. */
+  private static List<String> firstOrder(String name, List<TypeSchema> builds) {
+    List<String> order = new ArrayList<>();
+    List<String> previous = List.of();
+    for (TypeSchema build : builds) {
+      List<String> declared = build.enums().getOrDefault(name, previous);
+      if (!declared.equals(previous)) {
+        order.retainAll(declared);
+        for (int i = 0; i < declared.size(); i++) {
+          if (!order.contains(declared.get(i))) {
+            order.add(i == 0 ? 0 : order.indexOf(declared.get(i - 1)) + 1, declared.get(i));
+          }
+        }
+      }
+      previous = declared;
+    }
+    return order;
+  }
+
+  Payloads payloads(StateReader reader, RunInfo run) {
+    if (isUnchanged) {
+      return run.payloads();
+    }
+    RunInfo first = SchemaChanges.beforeRestarts(reader, run);
+    // The family still names a source that has been deleted.
+    long number = first.lineage().isRestart() ? first.family() : first.run();
+    Map<String, List<String>> orders =
+        Objects.requireNonNull(reordered.floorEntry(number)).getValue();
+    if (orders.isEmpty()) {
+      return run.payloads();
+    }
+    boolean keepsOrder = run.has(RunFeature.EIGHTH_CODEC);
+    String warning =
+        "the constants of "
+            + orders.keySet()
+            + " had another order when runs of "
+            + run.type()
+            + " started. "
+            + (keepsOrder
+                ? "Their decoded sets and maps keep it, but a loop over values(), an EnumSet or an EnumMap"
+                : "Those runs are older than format 8, so any loop over the constants")
+            + " can repeat and skip steps. If they have such a loop, restore the order until they finish";
+    ValueWarnings.once(warning, warning);
+    return keepsOrder ? codecs.computeIfAbsent(orders, Payloads::withEnumOrders) : run.payloads();
+  }
+}
