@@ -59,13 +59,13 @@ class BlockedRunCommandsTest {
             1,
             String.class,
             String.class,
-            (context, _) ->
+            (context, kind) ->
                 context
                     .sideEffect(
                         "charge",
                         String.class,
                         call -> {
-                          if (fixed.add(call.operationKey())) {
+                          if (!kind.equals("free") && fixed.add(call.operationKey())) {
                             throw new IllegalStateException("504");
                           }
                           return "same key";
@@ -78,6 +78,7 @@ class BlockedRunCommandsTest {
             String.class,
             String.class,
             (context, id) -> {
+              var _ = context.startChild(item, "other", "free").result();
               try {
                 return context.startChild(item, id, "").result();
               } catch (WorkflowFailedException _) {

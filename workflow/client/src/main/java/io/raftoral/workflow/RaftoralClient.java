@@ -489,17 +489,14 @@ public interface RaftoralClient extends AutoCloseable {
    *       The service may have stored that rejection under the key.
    *   <li>The step is {@code AT_MOST_ONCE}.
    *   <li>The retry would repeat a successful or interrupted step of another branch.
-   *   <li>The run's parent or another ancestor has acted on the failure: it has taken a step since
-   *       it received it, has compensated or was restarted, or it now only sleeps, as before its
-   *       own next attempt. Recover that ancestor instead.
+   *   <li>The run's parent or another ancestor has continued since it received the failure, even if
+   *       it only waits or has returned. Recover that ancestor instead. As an exception, a batch
+   *       with several children of this type may await the others or return; this client then logs
+   *       a warning, because the step takes effect twice if the batch repeats its failed items.
    *   <li>One of the run's children has been cancelled or terminated.
    *   <li>The run was terminated or cancelled. As an exception, you can retry a cancelled run's
    *       last compensation if it failed.
    * </ul>
-   *
-   * <p>If an ancestor has received the failure, and has returned or awaits a message or another
-   * child, the step is retried and this client logs a warning. The step takes effect twice if that
-   * ancestor or its caller repeats the failed work.
    *
    * @param step the name of the side effect; empty for all that wait, or have ended the run
    * @throws RefusedException with code {@code BAD_REQUEST} if there is no such step, if a failed

@@ -2,40 +2,33 @@ package io.raftoral.workflow;
 
 import io.raftoral.workflow.RestartJournal.Step;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds an ancestor that has continued after a run's failure. Such an ancestor never learns that
- * the run was resumed, so it may repeat the run's work, or may already have refunded it.
+ * Finds an ancestor that has acted on a run's failure. Such an ancestor never learns that the run
+ * was resumed, so it may repeat the run's work, or may already have refunded it.
  */
 final class RestartAncestors {
-  private static final int MAX_NAMED_ANCESTORS = 3;
-
-  /**
-   * What an ancestor has done.
-   *
-   * @param reason empty if no ancestor has continued
-   * @param acted whether it has acted on the failure; otherwise it may leave that to an operator
-   */
-  record Conflict(String reason, boolean acted) {
-    static final Conflict NONE = new Conflict("", false);
-  }
+  private static final int MAX_READ_SIBLINGS = 20;
 
   private RestartAncestors() {}
 
-  /** Describes the nearest ancestor that has acted, or else those that have continued. */
-  static Conflict findConflict(RaftoralClient client, RunDescription run) {
+  /**
+   * Describes the nearest such ancestor; empty if there is none.
+   *
+   * @param strict whether to include ancestors that probably leave the failure to an operator
+   */
+  static String findConflict(RaftoralClient client, RunDescription run, boolean strict) {
     if (run.summary().status() == RunStatus.COMPLETED) {
-      return Conflict.NONE;
+      return "";
     }
     // Reused IDs can form a cycle.
     Set<String> visited = new HashSet<>();
     RunDescription child = run;
-    List<String> risks = new ArrayList<>();
+    boolean inBatch = false;
     while (child.summary().endedAt() != null
         && !child.parent().isEmpty()
         && visited.add(child.parent())) {
@@ -53,74 +46,80 @@ final class RestartAncestors {
         break;
       }
       RunStatus status = child.summary().status();
-      // The result of a run that has caught the failure may report it.
-      boolean caught = !risks.isEmpty();
+      // The result of a batch may list its failures.
       boolean hidesFailure =
-          !caught && (status == RunStatus.COMPLETED || status == RunStatus.CONTINUED_AS_NEW);
+          !inBatch && (status == RunStatus.COMPLETED || status == RunStatus.CONTINUED_AS_NEW);
       long received =
           hidesFailure ? Long.MAX_VALUE : journal.childEnds.getOrDefault(id, Long.MAX_VALUE);
-      Conflict reaction =
+      inBatch =
+          inBatch
+              || (!strict
+                  && received != Long.MAX_VALUE
+                  && isBatch(client, journal, child.summary()));
+      String reaction =
           journal.compensatesWithChild(id)
-              ? compensationReaction(journal, id, received, caught)
-              : reaction(parent, journal, received, caught);
-      String relation = visited.size() == 1 ? "its parent" : "its ancestor";
-      String reason = relation + " \"" + child.parent() + "\" " + reaction.reason();
-      if (reaction.acted()) {
-        return new Conflict(reason, true);
-      }
-      if (!reaction.reason().isEmpty() && risks.size() < MAX_NAMED_ANCESTORS) {
-        risks.add(reason);
+              ? compensationReaction(journal, id, received, strict)
+              : reaction(parent, journal, received, inBatch);
+      if (!reaction.isEmpty()) {
+        return String.format(
+            Locale.ROOT,
+            "its %s \"%s\" %s",
+            visited.size() == 1 ? "parent" : "ancestor",
+            child.parent(),
+            reaction);
       }
       if (journal.compensatesWithChild(id)) {
         break;
       }
       child = parent;
     }
-    return new Conflict(String.join(", and ", risks), false);
+    return "";
   }
 
-  private static Conflict compensationReaction(
-      RestartJournal journal, String child, long received, boolean caught) {
+  /** Whether a child is one of several of its type, which are not alternatives. */
+  private static boolean isBatch(RaftoralClient client, RestartJournal parent, RunSummary child) {
+    return !parent.hasAlternatives
+        && parent
+            .siblingsOf(child.workflowId())
+            .limit(MAX_READ_SIBLINGS)
+            .map(id -> describeIfRetained(client, id, 0))
+            // Successful items may have been deleted already.
+            .anyMatch(sibling -> sibling == null || sibling.summary().type().equals(child.type()));
+  }
+
+  private static String compensationReaction(
+      RestartJournal journal, String child, long received, boolean strict) {
     if (journal.hasFallback(child, received)) {
-      return new Conflict("has continued its compensation since position " + received, !caught);
+      return "has continued its compensation since the failure at position " + received;
     }
     // A wait for a message leaves no entry, so it may be inside the compensation or after its saga.
-    return journal.end.isEmpty() && received != Long.MAX_VALUE
-        ? new Conflict("is still open, and its compensation may have caught the failure", false)
-        : Conflict.NONE;
+    return strict && journal.end.isEmpty() && received != Long.MAX_VALUE
+        ? "is still open, and its compensation may have caught the failure"
+        : "";
   }
 
-  /** If a descendant has {@code caught} the failure, ordinary steps may just use its result. */
-  private static Conflict reaction(
-      RunDescription parent, RestartJournal journal, long received, boolean caught) {
+  private static String reaction(
+      RunDescription parent, RestartJournal journal, long received, boolean inBatch) {
     for (Step step : journal.steps) {
-      if ((step.position > received && !caught) || journal.compensatesAfter(step, received)) {
-        return new Conflict("has continued with " + step, true);
+      if (step.position > received || journal.compensatesAfter(step, received)) {
+        return "has continued with " + step;
       }
     }
-    boolean failed = journal.endsWithException() || journal.end.equals("terminated");
-    if (failed && parent.summary().successor() != 0) {
-      return new Conflict("was restarted, and may start it again", true);
+    if (journal.endsWithException() || journal.end.equals("terminated")) {
+      return parent.summary().successor() == 0 ? "" : "was restarted, and may start it again";
     }
     // Waiting for a message leaves no entry, so an open run has continued unless it is blocked.
     boolean blockedByFailure = parent.problem() != null && journal.lastWait <= received;
-    if (received == Long.MAX_VALUE || (!caught && (failed || blockedByFailure))) {
-      return Conflict.NONE;
-    }
-    return !caught && onlySleeps(parent)
-        ? new Conflict("has continued with a sleep since the failure at position " + received, true)
-        : new Conflict(
-            "has continued since it received the outcome at position " + received, false);
+    boolean onlyCollects = inBatch && (!journal.end.isEmpty() || awaitsOnlyChildren(parent));
+    return received == Long.MAX_VALUE || blockedByFailure || onlyCollects
+        ? ""
+        : "has continued since it received the failure at position " + received;
   }
 
-  /** A sleep after a failure is how workflow code backs off before its own next attempt. */
-  private static boolean onlySleeps(RunDescription run) {
-    return run.activities().stream()
-        .map(RunActivity::kind)
-        .filter(kind -> !kind.equals("branches"))
-        .distinct()
-        .toList()
-        .equals(List.of("timer"));
+  private static boolean awaitsOnlyChildren(RunDescription run) {
+    return !run.activities().isEmpty()
+        && run.activities().stream()
+            .allMatch(each -> each.kind().equals("child") || each.kind().equals("branches"));
   }
 
   /** Returns the parent's run that was open when the child ended; 0 stands for the latest. */

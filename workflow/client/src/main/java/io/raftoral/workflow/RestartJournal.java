@@ -151,6 +151,9 @@ final class RestartJournal {
   private final Set<Step> retriedAttempts = new HashSet<>();
   private long count;
 
+  /** Whether the code has forked branches of which it needs only one. */
+  boolean hasAlternatives;
+
   /** The timers that compensations are waiting for, by branch. */
   private final Map<String, Step> compensationTimers = new HashMap<>();
 
@@ -203,6 +206,7 @@ final class RestartJournal {
         return;
       }
       case "signal", "update" -> messages.put(location + ".0.", entry.kind());
+      case "fork-any", "fork-race" -> hasAlternatives = true;
       case "cancel" -> {
         lastCancel = Math.max(lastCancel, position);
         if (facts.getEffectMayHaveBegun()) {
@@ -391,6 +395,19 @@ final class RestartJournal {
                     step.position > position
                         && step.facts.getCompensation().equals(start.facts.getCompensation())
                         && follows(step, start));
+  }
+
+  /** Returns the other children, except those whose failure may have caused this one's start. */
+  Stream<String> siblingsOf(String child) {
+    Step start = children.get(child);
+    return steps.reversed().stream()
+        .filter(
+            step ->
+                start != null
+                    && step.kind.equals("child-start")
+                    && !step.name.equals(child)
+                    && (step.childFailedAt == 0 || step.childFailedAt >= start.position))
+        .map(step -> step.name);
   }
 
   boolean mentionsChild(String id) {

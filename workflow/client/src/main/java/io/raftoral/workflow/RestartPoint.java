@@ -122,7 +122,7 @@ final class RestartPoint {
 
   /** Returns the risk that does not refuse the restart; empty if there is none. */
   private String warning(RaftoralClient client, RunDescription run) {
-    String conflict = RestartAncestors.findConflict(client, run).reason();
+    String conflict = RestartAncestors.findConflict(client, run, true);
     String newKey = newKeyWarning(client, run.summary());
     return conflict.isEmpty()
         ? newKey
@@ -538,12 +538,12 @@ final class RestartPoint {
 
   private void checkAncestors(
       RaftoralClient client, RunDescription run, Consumer<String> onWarning) {
-    RestartAncestors.Conflict conflict = RestartAncestors.findConflict(client, run);
-    if (conflict.acted()) {
-      doubt(true, conflict.reason() + ", so recover that workflow instead");
-    } else if (!conflict.reason().isEmpty() && doubt.isEmpty()) {
-      onWarning.accept(
-          RestartWarnings.unnoticedRetry(run.summary().workflowId(), conflict.reason()));
+    String risk = RestartAncestors.findConflict(client, run, true);
+    String conflict = risk.isEmpty() ? "" : RestartAncestors.findConflict(client, run, false);
+    if (!conflict.isEmpty()) {
+      doubt(true, conflict + ", so recover that workflow instead");
+    } else if (!risk.isEmpty() && doubt.isEmpty()) {
+      onWarning.accept(RestartWarnings.unnoticedRetry(run.summary().workflowId(), risk));
     }
   }
 

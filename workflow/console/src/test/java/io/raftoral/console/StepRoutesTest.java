@@ -48,7 +48,9 @@ class StepRoutesTest {
       return switch (kind) {
         case "waiting task" -> Workflow.task(DEBIT, "").thenWait().call();
         case "failing task" -> Workflow.task(DEBIT, "").call();
+        case "free" -> "paid";
         case "batch" -> {
+          var _ = Workflow.startChild(Order::run, "other", "free").result();
           try {
             yield Workflow.startChild(Order::run, "item", "failing task").result();
           } catch (WorkflowFailedException _) {

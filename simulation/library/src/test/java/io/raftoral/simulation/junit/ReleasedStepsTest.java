@@ -21,6 +21,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.ValueDeserializer;
@@ -134,9 +135,8 @@ class ReleasedStepsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, false", "0, true", "1, false", "1, true", "3600, false"})
-  void anItemOfAFinishedOrOpenBatchIsRetriedWithItsKey(int otherSeconds, boolean awaitsReview) {
-    List<Integer> items = otherSeconds == 0 ? List.of(0) : List.of(0, otherSeconds);
+  @ValueSource(ints = {1, 3_600})
+  void anItemOfAFinishedOrOpenBatchIsRetriedWithItsKey(int otherSeconds) {
     var item =
         WorkflowType.of(
                 "item",
@@ -168,8 +168,9 @@ class ReleasedStepsTest {
                 String.class,
                 String.class,
                 (context, _) ->
-                    context.all(
-                            items,
+                    context
+                        .all(
+                            List.of(0, otherSeconds),
                             seconds -> {
                               try {
                                 return context
@@ -179,7 +180,7 @@ class ReleasedStepsTest {
                                 return "failed";
                               }
                             })
-                        + (awaitsReview ? context.receive("reviewed", String.class) : ""))
+                        .toString())
             .withEdition(2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(item, batch).open()) {
       var _ = cluster.start(batch, "batch", "");

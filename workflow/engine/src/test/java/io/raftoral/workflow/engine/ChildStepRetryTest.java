@@ -27,10 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A child's step is retried only while no ancestor has acted on its failure, and with a warning if
- * one still may.
- */
+/** A child's step is retried only while no ancestor has acted on its failure. */
 class ChildStepRetryTest {
   private static final Pattern CHILD = Pattern.compile("retryStep on child \"(.*?)\"");
   private static final Pattern POSITION = Pattern.compile("restart it from position (\\d+)");
@@ -42,12 +39,11 @@ class ChildStepRetryTest {
       Rules.EDITION_2.type(
           "child",
           (context, depth) ->
-              switch (depth) {
-                case "0" -> call(context, "charge");
-                case "1", "2" -> pay(context, Integer.parseInt(depth) - 1);
-                case "batch" -> batch(context, "PT1S", true);
-                default -> pause(context, Duration.parse(depth));
-              });
+              depth.startsWith("PT")
+                  ? pause(context, Duration.parse(depth))
+                  : depth.equals("0")
+                      ? call(context, "charge")
+                      : pay(context, Integer.parseInt(depth) - 1));
 
   enum Reaction {
     SLEEPS,
@@ -64,7 +60,7 @@ class ChildStepRetryTest {
 
   @ParameterizedTest
   @MethodSource("reactions")
-  void aRetryIsRefusedOrWarnsOnceAnAncestorHasContinued(Reaction reaction, int depth) {
+  void aRetryIsRefusedOnceAnAncestorHasContinued(Reaction reaction, int depth) {
     run(
         context -> {
           try {
@@ -84,13 +80,15 @@ class ChildStepRetryTest {
           }
         });
 
+    assertThatThrownBy(() -> cluster.client.retryStep("c0", ""))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("\"w\" has continued");
     if (reaction != Reaction.REFUNDS || depth > 0) {
       // Earlier releases allowed this restart, so it only gets a warning.
       assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
       assertThat(ClientProvider.restartKeyWarning(cluster.client, "c0", 0))
           .contains("\"w\" has continued");
     }
-    assertRetryAfter(reaction);
   }
 
   @ParameterizedTest
@@ -136,7 +134,6 @@ class ChildStepRetryTest {
   void aChildOfAFailedParentCanBeRetriedFirst() {
     run(context -> pay(context, 1) + call(context, "ship"));
 
-    assertThat(RunTargets.previewRetry(cluster.client, "c0", "")).isEmpty();
     followAdvice("c0");
     cluster.assertBooked("charge");
   }
@@ -158,60 +155,24 @@ class ChildStepRetryTest {
     cluster.assertBooked("charge", "ship");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aboveABatchThatHasReturnedOnlyACompensationPreventsTheRetry(boolean compensates) {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> call(context, "refund"));
-                  String report = context.startChild(child, "batch", "batch").result();
-                  if (compensates) {
-                    throw new IllegalStateException(report);
-                  }
-                  return call(context, "report");
-                }));
-    assertRetryAfter(compensates ? Reaction.REFUNDS : Reaction.RETURNS);
-  }
-
   @Test
-  void aBatchThatAwaitsAnotherItemWithATimeoutOnlyWarns() {
+  void anOnlyChildKeepsItsKeyOnceItsParentIsDeleted() {
     run(
-        context ->
-            context.race(
-                List.<Callable<String>>of(
-                    () -> batch(context, "PT1H", true), () -> pause(context, Duration.ofDays(1)))));
-    assertRetriedWithWarning("\"w\" has continued");
-  }
+        context -> {
+          try {
+            return pay(context, 0);
+          } catch (RuntimeException _) {
+            return "1 failed";
+          }
+        });
 
-  @Test
-  void aRepeatUnderTheSameChildIdDoesNotChargeAgain() {
-    run(
-        context ->
-            outcome(context.startChild(child, "c0", "0"))
-                + context.receive("again", String.class)
-                + outcome(context.startChild(child, "c0", "0")));
-    assertRetriedWithWarning("\"w\" has continued");
-    cluster.client.signal("w", "again", "request", "\"\"");
-    cluster.assertBooked("charge");
-    assertThat(cluster.client.history("w").toList().getLast().value()).contains("c0", "in use");
-  }
+    cluster.client.delete("w");
+    cluster.client.retryStep("c0", "");
+    cluster.racing.nodes.advance(10_000);
 
-  @Test
-  void aCompensationThatAwaitsASignalWarns() {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () -> {
-                        outcome(context.startChild(child, "c0", "0"));
-                        context.receive("fallback", String.class);
-                      });
-                  throw new IllegalStateException("sold out");
-                }));
-    assertRetriedWithWarning("its compensation may have caught the failure");
+    assertThat(cluster.client.describe("c0").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.calls.getLast().operationKey())
+        .isEqualTo(cluster.calls.getFirst().operationKey());
   }
 
   @ParameterizedTest
@@ -225,7 +186,7 @@ class ChildStepRetryTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SLEEPS", "AWAITS_SIGNAL", "REFUNDS"})
-  void anItemIsTreatedLikeAnOnlyChild(Reaction reaction) {
+  void anItemIsNotRetriedIfItsBatchMayHandleTheFailure(Reaction reaction) {
     run(
         context ->
             batch(context, "PT1S", true)
@@ -234,28 +195,27 @@ class ChildStepRetryTest {
                   case AWAITS_SIGNAL -> context.receive("card", String.class);
                   default -> call(context, "refund");
                 });
-    assertRetryAfter(reaction);
+    assertRefused("c0");
   }
 
   @Test
-  void theRetryOfAnAlternativeWarns() {
+  void alternativeChildrenAreNoBatch() {
     run(
         context ->
             context.any(
                 List.<Callable<String>>of(
                     () -> pay(context, 0),
                     () -> context.startChild(child, "other", "PT5S").result())));
-    assertRetriedWithWarning("\"w\" has continued");
+    assertRefused("c0");
   }
 
   @Test
-  void onlyTheLastOfRepeatedAttemptsIsRetried() {
+  void repeatedAttemptsAreNoBatch() {
     run(
         context ->
             outcome(context.startChild(child, "first", "0"))
                 + outcome(context.startChild(child, "c0", "0")));
-    assertRefused("first");
-    assertRetriedWithWarning("\"w\" has continued");
+    assertRefused("c0");
   }
 
   @ParameterizedTest
@@ -293,12 +253,20 @@ class ChildStepRetryTest {
     cluster.assertBooked("charge");
   }
 
-  private void assertRetryAfter(Reaction reaction) {
-    if (reaction == Reaction.SLEEPS || reaction == Reaction.REFUNDS) {
-      assertRefused("c0");
-    } else {
-      assertRetriedWithWarning("\"w\" has continued");
-    }
+  @Test
+  void aCompensationThatAwaitsASignalWarns() {
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(
+                      () -> {
+                        outcome(context.startChild(child, "c0", "0"));
+                        context.receive("fallback", String.class);
+                      });
+                  throw new IllegalStateException("sold out");
+                }));
+    assertRetriedWithWarning("its compensation may have caught the failure");
   }
 
   private void assertRetriedWithWarning(String reason) {
