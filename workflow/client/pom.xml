@@ -80,7 +80,6 @@
                 <exclude>io/raftoral/workflow/weave/LoadTimeWeaver.java</exclude>
                 <exclude>io/raftoral/workflow/weave/LocalsShift.java</exclude>
                 <exclude>io/raftoral/workflow/weave/MergedOptions.java</exclude>
-                <exclude>io/raftoral/workflow/weave/NamedMessages.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Nests.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Problems.java</exclude>
                 <exclude>io/raftoral/workflow/weave/ShapeReader.java</exclude>

@@ -15,13 +15,13 @@ import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.DeclaredNames;
+import io.raftoral.workflow.bytecode.PayloadScanner;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.Effects;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.Journaled;
-import io.raftoral.workflow.weave.NamedMessages;
 import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.weave.ServiceCalls;
@@ -41,6 +41,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates a workflow type from an annotated class. The type runs the <em>woven</em> class, whose
@@ -48,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  * Twin}.
  */
 public final class Registration {
+  private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
+
   private final WorkflowClass workflow;
   private final WorkflowObject objects;
   private final Method entry;
@@ -66,9 +70,21 @@ public final class Registration {
 
   /** Whether the code takes a message itself, as it had to while bridged handlers were ignored. */
   private static boolean isReplaced(Class<?> type, TypedHandler handler) {
-    return handler.isBridged()
-        && handler.kind() != HandlerMethod.Kind.QUERY
-        && NamedMessages.isTaken(type, handler.name());
+    boolean replaced =
+        handler.isBridged()
+            && handler.kind() != HandlerMethod.Kind.QUERY
+            && PayloadScanner.mayReceive(type, handler.name());
+    if (replaced) {
+      LintWarnings.warn(
+          LOG,
+          type.getName()
+              + " ignores its inherited handler of \""
+              + handler.name()
+              + "\", because its code appears to receive that message itself. If it does not, make "
+              + handler.method().getDeclaringClass().getSimpleName()
+              + " public");
+    }
+    return replaced;
   }
 
   /**

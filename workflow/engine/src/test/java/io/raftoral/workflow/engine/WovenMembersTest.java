@@ -18,6 +18,7 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -212,8 +213,67 @@ class WovenMembersTest {
     }
   }
 
+  @DistributedWorkflow(edition = 2)
+  public static class ParsedTimeout extends Collecting {
+    public String begin(String id) {
+      return id
+          + run(
+              List.of(
+                  Workflow.receive("add", Receipt[].class, Duration.parse("PT1H")).orElseThrow()));
+    }
+  }
+
+  static final class Mailbox {
+    private Mailbox() {}
+
+    static List<Receipt> added() {
+      return List.of(Workflow.receive("add", Receipt[].class));
+    }
+
+    static List<Receipt> next(String signal) {
+      return List.of(Workflow.receive(signal, Receipt[].class));
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class ReceiveInHelper extends Collecting {
+    public String begin(String id) {
+      return id + run(Mailbox.added());
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class NameAsArgument extends Collecting {
+    public String begin(String id) {
+      return id + run(Mailbox.next("add"));
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class OtherName extends Collecting {
+    public String begin(String id) {
+      return id + run(Mailbox.next("other"));
+    }
+  }
+
+  @Test
+  void codeThatTakesAnotherMessageInheritsTheHandler() {
+    var cluster = start(OtherName.class, "'a'");
+    cluster.signal("w", "other", "[{'id':'b'}]");
+    cluster.signal("w", "add", "[{'id':'c'}]");
+
+    assertResult(cluster, "w", "abc");
+  }
+
   @ParameterizedTest
-  @ValueSource(classes = {OwnHandler.class, OwnReceive.class})
+  @ValueSource(
+      classes = {
+        OwnHandler.class,
+        OwnReceive.class,
+        ParsedTimeout.class,
+        ReceiveInHelper.class,
+        NameAsArgument.class
+      })
   void codeThatTakesAMessageItselfDoesNotInheritItsHandler(Class<?> type) {
     var cluster = start(type, "'a'");
     cluster.signal("w", "add", "[{'id':'b'}]");
