@@ -187,7 +187,8 @@ public final class ClientCodec {
               ClientProto.Query.newBuilder()
                   .setWorkflowId(query.workflowId())
                   .setName(query.name())
-                  .setArgumentJson(wrap(query.argumentJson())));
+                  .setArgumentJson(wrap(query.argumentJson()))
+                  .setOpensRefusals(query.opensRefusals()));
       case Request.AwaitEnd await ->
           out.setAwaitEnd(
               ClientProto.AwaitEnd.newBuilder()
@@ -421,7 +422,8 @@ public final class ClientCodec {
               new Request.Query(
                   in.getQuery().getWorkflowId(),
                   in.getQuery().getName(),
-                  in.getQuery().getArgumentJson().toByteArray());
+                  in.getQuery().getArgumentJson().toByteArray(),
+                  in.getQuery().getOpensRefusals());
           case AWAIT_END ->
               new Request.AwaitEnd(in.getAwaitEnd().getWorkflowId(), in.getAwaitEnd().getRun());
           case DESCRIBE ->

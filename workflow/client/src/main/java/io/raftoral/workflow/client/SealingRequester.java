@@ -47,11 +47,15 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   public Answer ask(Request request, Deadline deadline) {
     try {
       return sealAndAsk(restoreHiddenInput(request, deadline), deadline);
-    } catch (RefusedException refused) {
+    } catch (RefusedException | RequestOutcomeUnknownException refused) {
       String message = String.valueOf(refused.getMessage());
       Request asked = request instanceof Request.Strict strict ? strict.asked() : request;
       String shown = asked instanceof Request.Query ? envelopes.showText(message) : message;
-      throw shown.equals(message) ? refused : new RefusedException(refused.code(), shown);
+      throw shown.equals(message)
+          ? refused
+          : new Answer.Refused(
+                  Answer.Refused.of(refused).refusal(), shown, RefusalDetail.of(refused))
+              .toException();
     }
   }
 

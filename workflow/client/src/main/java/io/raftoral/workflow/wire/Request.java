@@ -849,12 +849,19 @@ public sealed interface Request {
    * Queries a run's state.
    *
    * @param argumentJson must not be modified
+   * @param opensRefusals false if a client or node before release 0.8.0 has sent or forwarded it
    */
-  record Query(String workflowId, String name, byte[] argumentJson) implements Read {
+  record Query(String workflowId, String name, byte[] argumentJson, boolean opensRefusals)
+      implements Read {
     /** Not a valid query name. */
     private static final String SETTLE = "\0settle";
 
     private static final String BARRIER = "\0barrier";
+
+    /** Creates a query from this release. */
+    public Query(String workflowId, String name, byte[] argumentJson) {
+      this(workflowId, name, argumentJson, true);
+    }
 
     /**
      * Creates the request with which a node asks a run's owner for the position that a query may

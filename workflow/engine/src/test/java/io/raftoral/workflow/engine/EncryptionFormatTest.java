@@ -1,18 +1,26 @@
 package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.client.ClientCodec;
+import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Encryption requires support from every member, because older releases would fail runs with
@@ -88,5 +96,75 @@ class EncryptionFormatTest {
     assertThat(started).isCompleted();
     assertThat(cluster.describe(1, "a").toString()).contains("encrypted(k1:").doesNotContain("Ada");
     assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
+  }
+
+  private static TestCluster withAFailingQuery(Envelopes envelopes) {
+    var type =
+        TYPE.withEdition(2)
+            .withQuery(
+                "fail",
+                String.class,
+                (_, _) -> {
+                  throw new IllegalStateException("no such item");
+                });
+    TestCluster cluster = TestCluster.of(3, config -> config.withEnvelopes(envelopes), type);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("w", "a", "\"Ada\"");
+    cluster.settle();
+    return cluster;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false,true,no such item",
+    "false,false,encrypted(k1:",
+    "true,true,encrypted(k1:",
+    "true,false,encrypted(k1:"
+  })
+  void onlyAnOlderClientThatEncryptsGetsAQueryFailureInPlaintext(
+      boolean opensRefusals, boolean encrypts, String expected) throws Exception {
+    TestCluster cluster = withAFailingQuery(ENVELOPES);
+    byte[] argument = (encrypts ? ENVELOPES : Envelopes.NONE).seal(DeployedCluster.json("null"));
+    var forwarded =
+        new ClientCodec.Call(new Request.Query("a", "fail", argument, opensRefusals), true, false);
+    var received = (Request.Query) ClientCodec.decodeCall(ClientCodec.encode(forwarded)).request();
+
+    try (QueryTask query = cluster.engine(1).views().beginQuery(received)) {
+      assertThat(query.advance()).isEqualTo(QueryTask.Step.READY);
+      assertThatThrownBy(query::execute).hasMessageContaining(expected);
+    }
+  }
+
+  @Test
+  void aQueryFailureThatCannotBeEncryptedIsRetryable() {
+    AtomicBoolean isDown = new AtomicBoolean();
+    ValueCodec working = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+    TestCluster cluster =
+        withAFailingQuery(
+            Envelopes.of(
+                new ValueCodec() {
+                  @Override
+                  public Encoded encode(byte[] value) {
+                    if (isDown.get()) {
+                      throw new IllegalStateException("the vault is down");
+                    }
+                    return working.encode(value);
+                  }
+
+                  @Override
+                  public byte[] decode(Encoded value) {
+                    return working.decode(value);
+                  }
+                }));
+    isDown.set(true);
+
+    assertThatThrownBy(
+            () -> cluster.engine(1).views().query("a", "fail", DeployedCluster.json("null")))
+        .isInstanceOfSatisfying(
+            RefusedException.class, refused -> assertThat(refused.retryable()).isTrue())
+        .hasMessageContaining("the vault is down")
+        .hasMessageNotContaining("no such item");
   }
 }

@@ -167,8 +167,7 @@ final class Queries {
       }
     }
     if (query != null) {
-      return execute(
-          statusAt(newest, run, position), info, query, request.argumentJson(), variables);
+      return execute(statusAt(newest, run, position), info, query, request, variables);
     }
     byte[] variable = variables.get(name);
     if (variable == null && localRuns != null) {
@@ -258,8 +257,9 @@ final class Queries {
       RunStatus status,
       RunInfo info,
       WorkflowQuery<A, R> query,
-      byte[] argumentJson,
+      Request.Query request,
       Map<String, byte[]> variables) {
+    byte[] argumentJson = request.argumentJson();
     String what = "query " + query.name() + " of " + info.workflowId();
     boolean hasReadState = false;
     try {
@@ -290,7 +290,7 @@ final class Queries {
               && (refused.refusal() == Answer.Refusal.BAD_REQUEST
                   || refused.refusal() == Answer.Refusal.OUTCOME_UNKNOWN);
       throw mayQuoteValues
-          ? refused.refusal().toException(sealMessage(refused.message(), argumentJson))
+          ? refused.refusal().toException(sealMessage(refused.message(), request))
           : known;
     } catch (Exception | StackOverflowError | AssertionError failed) {
       Result.Failure failure = Result.Failure.of(failed);
@@ -298,18 +298,20 @@ final class Queries {
           what, envelopes.areSecret() ? SealedResults.redacted(failure) : failure);
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          what + " failed: " + sealMessage(failure.causes(), argumentJson));
+          what + " failed: " + sealMessage(failure.causes(), request));
     }
   }
 
   /**
-   * Encrypts an exception's message, unless the caller presumably has a key because it encrypted
-   * the argument. Clients up to release 0.7.0 do not decrypt refusals.
+   * Encrypts an exception's message. Clients up to release 0.7.0 do not decrypt refusals, so they
+   * get plaintext if their argument is encrypted, although they may have copied it (decision 0032).
    */
-  private String sealMessage(String message, byte[] argumentJson) {
-    return Envelopes.isSealed(argumentJson) && !ValueReference.is(argumentJson)
-        ? message
-        : envelopes.seal(message);
+  private String sealMessage(String message, Request.Query request) {
+    byte[] argument = request.argumentJson();
+    if (!request.opensRefusals() && Envelopes.isSealed(argument) && !ValueReference.is(argument)) {
+      return message;
+    }
+    return RequestValues.seal(envelopes::seal, message);
   }
 
   /** The committed state of a run, as query code sees it. */

@@ -37,9 +37,9 @@ public final class RequestValues {
   }
 
   /** Encrypts a value. A failure is never the client's fault, so it is retryable. */
-  public static byte[] seal(UnaryOperator<byte[]> sealing, byte[] json) {
+  public static <T> T seal(UnaryOperator<T> sealing, T value) {
     try {
-      return sealing.apply(json);
+      return sealing.apply(value);
     } catch (PayloadException failure) {
       throw refusal(Code.UNAVAILABLE, failure);
     }
