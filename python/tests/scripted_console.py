@@ -30,13 +30,16 @@ class ScriptedConsole:
         self._lock = threading.Lock()
         self._responses: dict[str, deque[tuple[int, object]]] = defaultdict(deque)
         self._requests: dict[str, queue.Queue[Request]] = defaultdict(queue.Queue)
-        respond = self._respond
+        self.headers: dict[str, str] = {}
+        respond, headers = self._respond, self.headers
 
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
                 body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
                 status, response = respond(Request(self.path, self.headers.get("Idempotency-Key"), body))
                 self.send_response_only(status)
+                for name, value in headers.items():
+                    self.send_header(name, value)
                 self.end_headers()
                 self.wfile.write(json.dumps(response).encode())
 

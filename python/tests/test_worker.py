@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterator
 from typing import Any
 from unittest.mock import patch
 
-from raftoral import Rejected, Task, TaskError, Worker
+from raftoral import Rejected, Task, TaskError, Unavailable, Worker
+from raftoral._consoles import Consoles
 from scripted_console import PATIENCE, ScriptedConsole, problem
 
 logging.disable()
@@ -196,6 +197,15 @@ class WorkerTest(unittest.TestCase):
         self.start(handler)
         self.assertEqual(self.console.next("result").body, {"value": False})
         self.assertEqual(self.other.next("take").body["max"], 1)
+
+    def test_the_text_of_a_refusal_does_not_decide_whether_it_is_a_denial(self) -> None:
+        consoles = Consoles(self.console.url, None, None, denial_seconds=3600)
+        consoles.send("/take", None, PATIENCE)
+        for detail in ("web is not authorized: no role", "no access"):
+            for denied, error in (("true", Unavailable), ("false", Rejected)):
+                self.console.headers["Raftoral-Denied"] = denied
+                self.console.script("take", (400, {"code": "BAD_REQUEST", "detail": detail}))
+                self.assertRaises(error, consoles.send, "/take", None, PATIENCE)
 
     def test_a_revoked_token_ends_the_worker(self) -> None:
         self.console.script("take", (200, {"executions": []}), problem(401, "UNAUTHENTICATED"))

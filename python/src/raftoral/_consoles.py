@@ -70,7 +70,8 @@ class Consoles:
                 self._accepted, self._denied_at = True, None
                 return _json.decode(data)
             rejected = _problem(response.status, data)
-            if _is_final(rejected) and not self._is_recent_denial(rejected):
+            denied = _is_denial(rejected, response.getheader("Raftoral-Denied"))
+            if _is_final(rejected) and not (denied and self._tolerates_denial()):
                 raise rejected
             problem = str(rejected)
         except (OSError, http.client.HTTPException, ValueError) as error:
@@ -80,10 +81,7 @@ class Consoles:
         self._current = (current + 1) % len(self._urls)
         raise Unavailable(f"{url.netloc}: {problem}")
 
-    def _is_recent_denial(self, problem: Rejected) -> bool:
-        # A separate console responds with 400 if the nodes deny its own certificate.
-        if problem.status not in (401, 403) and not re.match(r"status 400: [\w.-]+ is not authorized: ", str(problem)):
-            return False
+    def _tolerates_denial(self) -> bool:
         now = time.monotonic()
         denied_at = self._denied_at = self._denied_at or now
         return self._accepted and now - denied_at < self._denial_seconds
@@ -95,6 +93,14 @@ def _problem(status: int, data: bytes) -> Rejected:
         return Rejected(status, problem["code"], problem["detail"])
     except (ValueError, KeyError, TypeError):
         return Rejected(status, "", data[:1000].decode(errors="replace"))
+
+
+def _is_denial(problem: Rejected, header: str | None) -> bool:
+    """A separate console responds with 400 if the nodes deny its own certificate."""
+    if problem.status == 400 and header is None:
+        # Consoles before release 0.8.0 send only the message.
+        return re.match(r"status 400: [\w.-]+ is not authorized: ", str(problem)) is not None
+    return problem.status in (401, 403) or header == "true"
 
 
 def _is_final(problem: Rejected) -> bool:

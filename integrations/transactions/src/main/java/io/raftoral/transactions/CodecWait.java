@@ -63,7 +63,7 @@ final class CodecWait {
         return work.get();
       } catch (PayloadException failure) {
         // Waiting does not help if there is no codec, or if the value is malformed.
-        if (!Envelopes.reportsCodecFailure(String.valueOf(failure.getMessage()))) {
+        if (!Envelopes.isCodecFailure(failure)) {
           throw failure;
         }
         if (first) {

@@ -25,7 +25,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.request.EngineRequests;
-import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
@@ -467,7 +466,7 @@ public final class OperationsWorkload implements EngineWorkload {
       @Override
       public void runBlocked(String name, String workflowId, RunProblem problem) {
         if (!problem.message().contains("simulated disk")
-            && !LargeValues.reportsOutage(problem.message())
+            && !problem.message().matches("(?s).* the payload store: .* is unavailable: .*")
             && !Objects.requireNonNull(running.get(node))
                 .divergences
                 .onBlocked(workflowId, problem)) {

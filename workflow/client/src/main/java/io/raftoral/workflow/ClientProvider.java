@@ -37,6 +37,23 @@ public interface ClientProvider {
     return client;
   }
 
+  /** Marks a failure of the value codec, whose exception class and cause programs can observe. */
+  enum CodecFailure {
+    ENCRYPTION,
+    DECRYPTION;
+
+    /** Returns null unless the codec has failed. */
+    public static @Nullable CodecFailure of(PayloadException failure) {
+      return failure.codecFailure;
+    }
+
+    /** Marks a new exception, and returns it. */
+    public PayloadException attachTo(PayloadException failure) {
+      failure.codecFailure = this;
+      return failure;
+    }
+  }
+
   /** Refines {@link RefusedException.Code}, which cannot grow without breaking users' switches. */
   enum RefusalDetail {
     NONE,
@@ -47,9 +64,10 @@ public interface ClientProvider {
 
     /** Returns the detail of a failed request. */
     public static RefusalDetail of(RaftoralException failure) {
-      return failure instanceof RefusedException refused && refused.detail != null
-          ? refused.detail
-          : infer(String.valueOf(failure.getMessage()));
+      if (!(failure instanceof RefusedException refused)) {
+        return NONE;
+      }
+      return refused.detail != null ? refused.detail : infer(String.valueOf(refused.getMessage()));
     }
 
     /**
@@ -61,7 +79,7 @@ public interface ClientProvider {
       if (message.matches("[\\w.-]+ is not authorized: .*")) {
         return DENIED;
       }
-      return message.contains(" cannot read the request") ? UNSUPPORTED : NONE;
+      return message.matches("(?s)[^:\"]+ cannot read the request: .*") ? UNSUPPORTED : NONE;
     }
 
     /** Adds this detail to a new exception, and returns the exception. */

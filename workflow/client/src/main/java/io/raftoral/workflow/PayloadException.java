@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 public final class PayloadException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
+  /** Transient, so that it is no part of a stored value. */
+  transient ClientProvider.@Nullable CodecFailure codecFailure;
+
   /** Creates an exception without a cause. */
   public PayloadException(String message) {
     super(message);

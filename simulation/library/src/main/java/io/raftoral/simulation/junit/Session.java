@@ -28,13 +28,11 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.operation.MutationListener;
-import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
@@ -53,6 +51,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +64,12 @@ import org.jspecify.annotations.Nullable;
  * the virtual time that drives Raft ticks, disks and the network.
  */
 final class Session {
+  /** Matches the problems that a test's codec, payload store or {@code suspendOn} causes. */
+  private static final Pattern EXPECTED_BLOCK =
+      Pattern.compile(
+          " cannot be (encrypted: |decrypted: |(written to|read from) the payload store)"
+              + "|; suspendOn lists this exception");
+
   /** The timeout of every wait, in Raft time. Skipped time does not count. */
   static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
 
@@ -769,9 +774,7 @@ final class Session {
   private void blocked(int node, String workflowId, RunProblem problem) {
     if (problem.kind() == RunProblem.Kind.DIVERGED) {
       userErrors.diverged(node, workflowId, problem);
-    } else if (!Envelopes.reportsCodecFailure(problem.message())
-        && !LargeValues.reportsFailure(problem.message())
-        && !Suspension.isCauseOf(problem)) {
+    } else if (!EXPECTED_BLOCK.matcher(problem.message()).find()) {
       // A replica that waits for the test's codec or for fixed code is no violation.
       cluster.violated(
           Invariant.I9_JOURNAL, node, "an unblocked replica of " + workflowId, problem.message());

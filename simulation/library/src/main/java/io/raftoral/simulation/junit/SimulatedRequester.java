@@ -50,7 +50,7 @@ final class SimulatedRequester implements Requester {
                   "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
         };
     if (response instanceof Answer.Refused refused) {
-      throw refused.refusal().toException(refused.message());
+      throw refused.toException();
     }
     return response;
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import io.raftoral.workflow.ClientProvider.CodecFailure;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
@@ -34,9 +35,6 @@ public final class Envelopes {
 
   /** Without a codec: values stay as they are, and those in envelopes cannot be read. */
   public static final Envelopes NONE = new Envelopes(() -> null, null, null, false);
-
-  private static final String CANNOT_ENCRYPT = " cannot be encrypted: ";
-  private static final String CANNOT_DECRYPT = " cannot be decrypted: ";
 
   private static final String PREFIX = "encrypted(";
   private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
@@ -251,17 +249,18 @@ public final class Envelopes {
 
   private static PayloadException cannotEncrypt(Exception failed) {
     restoreInterrupt(failed);
-    return new PayloadException("a value" + CANNOT_ENCRYPT + failed.getMessage(), failed);
+    return CodecFailure.ENCRYPTION.attachTo(
+        new PayloadException("a value cannot be encrypted: " + failed.getMessage(), failed));
   }
 
-  /** Whether a message, such as that of a blocked replica, reports a failure of the codec. */
-  public static boolean reportsCodecFailure(String message) {
-    return message.contains(CANNOT_ENCRYPT) || message.contains(CANNOT_DECRYPT);
+  /** Whether the codec failed to encrypt or decrypt a value. */
+  public static boolean isCodecFailure(PayloadException failure) {
+    return CodecFailure.of(failure) != null;
   }
 
   /** Whether the codec failed to encrypt a value, as opposed to decrypting one. */
   public static boolean isEncryptionFailure(PayloadException failure) {
-    return String.valueOf(failure.getMessage()).startsWith("a value" + CANNOT_ENCRYPT);
+    return CodecFailure.of(failure) == CodecFailure.ENCRYPTION;
   }
 
   /**
@@ -416,7 +415,8 @@ public final class Envelopes {
       return Objects.requireNonNull(valueCodec.decode(value), "the codec returned null");
     } catch (Exception failed) {
       restoreInterrupt(failed);
-      throw new PayloadException(what + CANNOT_DECRYPT + failed.getMessage(), failed);
+      throw CodecFailure.DECRYPTION.attachTo(
+          new PayloadException(what + " cannot be decrypted: " + failed.getMessage(), failed));
     }
   }
 

@@ -151,16 +151,6 @@ public record LargeValues(
     return failure.getCause() instanceof StoreFailure cause && cause.getCause() != null;
   }
 
-  /** Whether a message, such as that of a blocked replica, reports a failure of the store. */
-  public static boolean reportsFailure(String message) {
-    return message.contains(CANNOT_WRITE) || message.contains(CANNOT_READ);
-  }
-
-  /** Like {@link #isOutage}, for a message. */
-  public static boolean reportsOutage(String message) {
-    return reportsFailure(message) && message.contains(UNAVAILABLE);
-  }
-
   static String sha256(byte[] content) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));

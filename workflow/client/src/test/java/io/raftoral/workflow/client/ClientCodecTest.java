@@ -426,6 +426,8 @@ class ClientCodecTest {
   @CsvSource({
     "mia is not authorized: this request requires the role reader,DENIED",
     "n1 cannot read the request: unknown kind,UNSUPPORTED",
+    "query q of w failed: n1 cannot read the request: unknown kind,NONE",
+    "query q of w failed: mia is not authorized: no role,NONE",
     "the input is malformed,NONE"
   })
   void theMessageOfARefusalCountsOnlyIfAnOlderNodeSentIt(String message, RefusalDetail inferred)
@@ -442,6 +444,8 @@ class ClientCodecTest {
           .isEqualTo(ClientProto.RefusalCode.REFUSAL_CODE_BAD_REQUEST);
       assertThat(refused.toException()).hasMessage(message).hasNoCause();
     }
+    assertThat(RefusalDetail.of(Refusal.LIMIT_EXCEEDED.toException(message)))
+        .isEqualTo(RefusalDetail.NONE);
   }
 
   private static RefusalDetail detailOf(ClientProto.Answer wire) throws Exception {

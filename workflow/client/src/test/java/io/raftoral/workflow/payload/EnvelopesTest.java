@@ -2,13 +2,20 @@ package io.raftoral.workflow.payload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.payload.Envelopes.Comparison;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the envelope format that wraps encrypted values. */
 class EnvelopesTest {
@@ -79,5 +86,57 @@ class EnvelopesTest {
     assertThat(envelopes.showText("an encrypted(ish) text")).isEqualTo("an encrypted(ish) text");
     assertThat(envelopes.open("x", envelopes.seal("encrypted(k7:AAAA)")))
         .isEqualTo("encrypted(k7:AAAA)");
+  }
+
+  private static Envelopes failingWith(String message) {
+    return Envelopes.of(
+        new ValueCodec() {
+          @Override
+          public Encoded encode(byte[] value) {
+            throw new IllegalStateException(message);
+          }
+
+          @Override
+          public byte[] decode(Encoded value) {
+            throw new IllegalStateException(message);
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a value cannot be encrypted: down",
+        "a value cannot be decrypted: down",
+        "a value cannot be read from the payload store: s3 is unavailable: down"
+      })
+  void aFailureIsClassifiedByItsOriginWhateverItQuotes(String phrase) {
+    Envelopes failing = failingWith(phrase);
+    byte[] sealed = envelopes.seal(json("1"));
+    var encryption = assertThrows(PayloadException.class, () -> failing.seal(json("1")));
+    var decryption = assertThrows(PayloadException.class, () -> failing.open(phrase, sealed));
+    var withoutCodec =
+        assertThrows(PayloadException.class, () -> Envelopes.NONE.open(phrase, sealed));
+    var quotation = new PayloadException(phrase, new IllegalStateException(phrase));
+    var all = List.of(encryption, decryption, withoutCodec, quotation);
+
+    assertThat(all).filteredOn(Envelopes::isEncryptionFailure).containsExactly(encryption);
+    assertThat(all).filteredOn(Envelopes::isCodecFailure).containsExactly(encryption, decryption);
+    assertThat(all).noneMatch(LargeValues::isFailure);
+  }
+
+  @Test
+  void theClassificationOfAFailureIsNotStored() {
+    var failure = assertThrows(PayloadException.class, () -> failingWith("down").seal(json("1")));
+    var unclassified =
+        new PayloadException("a value cannot be encrypted: down", failure.getCause());
+    unclassified.setStackTrace(failure.getStackTrace());
+
+    assertThat(failure).hasCauseExactlyInstanceOf(IllegalStateException.class);
+    assertThat(Result.Failure.of(failure)).isEqualTo(Result.Failure.of(unclassified));
+    Payloads payloads = Payloads.of(Format.NEWEST).trusted().inEdition(2);
+    byte[] stored = payloads.encode("x", Exception.class, failure);
+    assertThat(payloads.checked("x", Exception.class, failure, stored))
+        .isEqualTo(payloads.encode("x", Exception.class, unclassified));
   }
 }

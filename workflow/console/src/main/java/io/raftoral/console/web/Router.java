@@ -5,6 +5,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.transport.http.HttpServer;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.access.AuditText;
@@ -24,6 +25,9 @@ import org.slf4j.LoggerFactory;
 /** Authenticates, authorizes and routes requests. Every failure becomes a {@link Problem}. */
 public final class Router implements HttpServer.Handler {
   private static final Logger LOG = QueuedLog.of(Router.class);
+
+  /** Tells the Python package whether the nodes have denied this console's own certificate. */
+  private static final String DENIED = "Raftoral-Denied";
 
   private static final Logger AUDIT = LoggerFactory.getLogger("io.raftoral.console.audit");
 
@@ -88,6 +92,7 @@ public final class Router implements HttpServer.Handler {
     }
     Caller[] caller = {null};
     Call[] call = {null};
+    boolean denied = false;
     HttpAnswer answer;
     try {
       answer = route(request, caller, call);
@@ -95,9 +100,13 @@ public final class Router implements HttpServer.Handler {
       answer = answer(Problem.of(refused));
     } catch (RaftoralException thrown) {
       answer = answer(Problem.of(thrown).withIdempotencyKey(keyOf(thrown, call[0])));
+      denied = RefusalDetail.of(thrown) == RefusalDetail.DENIED;
     } catch (RuntimeException e) {
       LOG.error("{} {} has failed", request.method(), loggedPath(request), e);
       answer = answer(Problem.defect());
+    }
+    if (answer.status() == 400) {
+      answer = answer.withHeaders(Map.of(DENIED, String.valueOf(denied)));
     }
     audit(request, caller[0], call[0], answer);
     return (answer.body() instanceof HttpAnswer.Streamed ? answer.withHeaders(UNBUFFERED) : answer)

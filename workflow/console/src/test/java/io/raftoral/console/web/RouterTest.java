@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
+import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.access.AccessFile;
 import io.raftoral.workflow.access.AccessRole;
 import io.raftoral.workflow.access.Caller;
@@ -24,6 +26,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests authentication, routing and the rejection of cross-origin browser requests. */
 @Tag("quick")
@@ -251,5 +255,30 @@ class RouterTest {
         .contains("limt", "limit");
     assertThat(openRouter.handle(request("GET", "/api/runs/%zz")).status()).isEqualTo(400);
     assertThat(openRouter.handle(request("GET", "/api/runs/%ff")).status()).isEqualTo(400);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRefusalSaysWhetherTheNodesDeniedTheConsole(RefusalDetail detail) {
+    Route refusing =
+        Route.get(
+            "/runs",
+            _ -> {
+              throw detail.attachTo(
+                  new RefusedException(
+                      RefusedException.Code.BAD_REQUEST, "web is not authorized: no role"));
+            });
+    HttpAnswer answer =
+        new Router(
+                "/api",
+                List.of(refusing),
+                new Guard(Guard.LOOPBACK),
+                NO_AUTHENTICATION,
+                new Page(RouterTest.class, "page"))
+            .handle(request("GET", "/api/runs"));
+
+    assertThat(answer.status()).isEqualTo(400);
+    assertThat(answer.headers())
+        .containsEntry("Raftoral-Denied", String.valueOf(detail == RefusalDetail.DENIED));
   }
 }

@@ -599,6 +599,19 @@ class ReplayGateTest {
   }
 
   @Test
+  void anExceptionThatQuotesAnOutageIsARegression() {
+    startWithSleepingOrders(false);
+    Supplier<String> bug =
+        () -> {
+          throw new IllegalStateException(
+              "a value cannot be read from the payload store: s3 is unavailable: timeout");
+        };
+    deploy(3, order("throwing", bug).withSuspendOn(List.of(IllegalStateException.class)));
+
+    assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.FAILED);
+  }
+
+  @Test
   void aPayloadStoreThatHangsKeepsTheGateClosedUntilTheBuildIsAccepted() {
     startWithALargeOrder().fault = "hangs";
     deploy(3, compatible);

@@ -61,7 +61,9 @@ public final class BranchBlocker {
         boolean recording =
             haltedTurns != null && (haltedTurns.holder() != null || !incarnation.allConfirmed());
         if (!recording && !incarnation.hasAtMostOnceInFlight()) {
-          incarnation.host().block(problem);
+          // Of the problems that workflow code causes, only a suspension has this kind.
+          boolean suspends = problem.kind() == RunProblem.Kind.ENGINE_FAILURE;
+          incarnation.host().block(problem, suspends ? BlockCause.SUSPENSION : BlockCause.OTHER);
           return new Incarnation.ThreadDiscarded(problem.message());
         }
       }

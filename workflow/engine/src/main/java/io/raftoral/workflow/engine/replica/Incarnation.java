@@ -345,7 +345,8 @@ public final class Incarnation {
         host.block(
             RunProblem.of(
                 RunProblem.Kind.ENGINE_FAILURE,
-                "the engine failed while it ran this replica: " + unexpected));
+                "the engine failed while it ran this replica: " + unexpected),
+            BlockCause.of(unexpected));
       }
     }
   }
@@ -361,7 +362,7 @@ public final class Incarnation {
       }
       String message =
           cause.getMessage() + "; the workflow resumes on this node once that is fixed";
-      host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
+      host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message), BlockCause.of(cause));
     }
     if (downloadBytes == 0 || !host.isProbe()) {
       schedulePayloadCheck(probe, downloadBytes, KEY_CHECK_MS);

@@ -2,7 +2,6 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.runtime.ShortLock;
-import io.raftoral.workflow.payload.LargeValues;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +36,7 @@ public sealed interface ReplayResult {
       }
       RunProblem problem = host.blockage().problem();
       if (problem != null) {
-        return problem.kind() == RunProblem.Kind.ENGINE_FAILURE
-                && LargeValues.reportsOutage(problem.message())
+        return host.blockage().isBlockedBy(BlockCause.STORE_OUTAGE)
             ? new Postponed(problem.message())
             : new Blocked(problem);
       }

@@ -356,7 +356,8 @@ final class RunDeadline {
    * once.
    */
   private boolean mayNeedCompensation() {
-    return host.head(BranchPath.MAIN).next() > 1 || Suspension.isCauseOf(host.blockage().problem());
+    return host.head(BranchPath.MAIN).next() > 1
+        || host.blockage().isBlockedBy(BlockCause.SUSPENSION);
   }
 
   /**
@@ -365,7 +366,7 @@ final class RunDeadline {
    * recorded, and its exception then unwinds its sagas.
    */
   private void awaitWorkingCode(long nowMs) {
-    boolean suspended = Suspension.isCauseOf(host.blockage().problem());
+    boolean suspended = host.blockage().isBlockedBy(BlockCause.SUSPENSION);
     if (suspended && !host.isTimedOut()) {
       proposeExpiry(nowMs, true);
       return;

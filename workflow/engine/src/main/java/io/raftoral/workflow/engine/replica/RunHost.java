@@ -302,7 +302,7 @@ public final class RunHost implements GuardedRun {
               services
                   .capabilities()
                   .noCapableNodeMessage(new TypeVersion(info.type(), info.version())));
-      blockage.block(noOwnerProblem);
+      blockage.block(noOwnerProblem, BlockCause.OTHER);
     } else if (!hasNoOwner && noOwnerProblem != null) {
       boolean isStillReported = noOwnerProblem.equals(blockage.problem());
       noOwnerProblem = null;
@@ -831,9 +831,13 @@ public final class RunHost implements GuardedRun {
    */
   @Override
   public void block(RunProblem problem) {
+    block(problem, BlockCause.OTHER);
+  }
+
+  void block(RunProblem problem, BlockCause cause) {
     mayHaveLostEffects = true;
     discardIncarnation("this replica is blocked");
-    blockage.block(problem);
+    blockage.block(problem, cause);
   }
 
   /**

@@ -9,7 +9,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code suspendOn} for one run: a listed exception blocks the replica instead of
@@ -85,11 +84,6 @@ public final class Suspension {
         && suspends(branch, thrown)) {
       branch.journal().blocker().blockAtNextNewStep(problem(branch, thrown));
     }
-  }
-
-  /** Whether a replica is blocked because its code threw a listed exception. */
-  public static boolean isCauseOf(@Nullable RunProblem problem) {
-    return problem != null && problem.message().endsWith(ADVICE);
   }
 
   private boolean suspends(Branch branch, Throwable thrown) {

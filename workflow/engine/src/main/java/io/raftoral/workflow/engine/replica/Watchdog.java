@@ -130,6 +130,8 @@ public final class Watchdog {
      */
     @GuardedByRun private @Nullable RunProblem blockingProblem;
 
+    @GuardedByRun private BlockCause blockCause = BlockCause.OTHER;
+
     /**
      * Why branches are waiting for an encryption key or the payload store; null if none is. They
      * keep their threads, and resume without an operator.
@@ -215,6 +217,10 @@ public final class Watchdog {
       }
     }
 
+    boolean isBlockedBy(BlockCause cause) {
+      return isBlocked() && blockCause == cause;
+    }
+
     public boolean isBlocked() {
       return blockingProblem != null;
     }
@@ -231,7 +237,7 @@ public final class Watchdog {
      * Marks the replica as blocked. If it has already ended, the problem is reported but not
      * counted.
      */
-    public void block(RunProblem what) {
+    void block(RunProblem what, BlockCause cause) {
       if (what.kind() == RunProblem.Kind.DIVERGED) {
         reportDivergence(info, what);
       }
@@ -240,6 +246,7 @@ public final class Watchdog {
       log.warn("{} is blocked on node {}: {}", info, node, what.message());
       if (!ended) {
         blockingProblem = what;
+        blockCause = cause;
         countAsBlocked();
       }
       services.listener().runBlocked(node, info.workflowId(), what);

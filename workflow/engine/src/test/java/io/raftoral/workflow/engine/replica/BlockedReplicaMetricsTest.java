@@ -63,9 +63,9 @@ class BlockedReplicaMetricsTest {
     Watchdog.Blockage second =
         watchdog.new Blockage(new RunInfo(2, 0, "v", "type", 1, new byte[0], 0));
     times.pass(5);
-    blockage.block(UNKNOWN_TYPE);
+    blockage.block(UNKNOWN_TYPE, BlockCause.OTHER);
     times.pass(2);
-    second.block(UNKNOWN_TYPE);
+    second.block(UNKNOWN_TYPE, BlockCause.OTHER);
     times.pass(3);
     assertThat(watchdog.longestBlockedMs()).isEqualTo(5);
 
@@ -78,12 +78,12 @@ class BlockedReplicaMetricsTest {
   @Test
   void problemsReportedAfterTheRunEndsAreIgnored() {
     blockage.updateStuck(STUCK_IN_LOOP);
-    blockage.block(UNKNOWN_TYPE);
+    blockage.block(UNKNOWN_TYPE, BlockCause.OTHER);
     blockage.end();
     assertThat(watchdog.blockedCount()).isZero();
 
     assertThat(blockage.updateStuck(STUCK_IN_LOOP)).isFalse();
-    blockage.block(UNKNOWN_TYPE);
+    blockage.block(UNKNOWN_TYPE, BlockCause.OTHER);
 
     assertThat(blockage.problem()).isNull();
     assertThat(watchdog.stuckCount()).isZero();
