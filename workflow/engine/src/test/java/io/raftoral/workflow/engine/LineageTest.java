@@ -116,6 +116,7 @@ class LineageTest {
   @Test
   void redeliveredRequestsDoNotReachARunThatReusesTheId() {
     long first = send(start("x", "a"));
+    send(signal("old", "c"));
     Request.Cancel cancel = new Request.Cancel("w", "cancel", "", false);
     send(cancel);
     pause();
@@ -123,8 +124,30 @@ class LineageTest {
     signals("continue", "continue");
 
     assertThat(send(start("x", "a"))).isEqualTo(first);
+    send(signal("old", "c"));
     send(cancel);
     assertThat(finish()).isEqualTo("yb");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Format.SEVENTH, Format.NEWEST})
+  void aRunThatReusesTheIdMayGiveAnOldRequestIdToADifferentRequest(int format) {
+    cluster = open(format, RacingCluster.Rules.EDITION_2);
+    send(start("", "a"));
+    send(signal("1", "b"));
+    send(signal("2", "c"));
+    pause();
+    send(signal("recent", "end"));
+    send(start("", "x"));
+    send(signal("1", "y"));
+    send(signal("1", "y"));
+    var refused = List.of(propose(signal("1", "b")), propose(signal("recent", "z")));
+    assertThat(finish()).isEqualTo("xy");
+    refused.forEach(each -> assertRefused(each, RefusedException.Code.ID_IN_USE));
+
+    send(start("", "last"));
+    send(new Request.Cancel("w", "2", "", true));
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
   }
 
   @ParameterizedTest

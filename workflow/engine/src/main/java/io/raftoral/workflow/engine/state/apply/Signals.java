@@ -24,6 +24,9 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.engine.state.store.LineageReader;
+import io.raftoral.workflow.engine.state.store.StateReader.RequestState;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
@@ -91,6 +94,17 @@ public final class Signals {
     return writer.request(info, requestId).known();
   }
 
+  /**
+   * Like {@link #isKnownRequest}, but a run that reuses a workflow ID may give an old request ID to a different request, which cannot be a redelivery.
+   */
+  private boolean isRequestIdTaken(RunInfo info, String requestId, int fingerprint) {
+    RequestState earlier = writer.request(info, requestId);
+    boolean isFreedByReuse = LineageReader.isBeforeReuse(earlier.run(), info)
+        && RequestFingerprint.differ(earlier.fingerprint(), fingerprint)
+        && writer.request(info.slot(), info.run(), requestId) == null;
+    return earlier.known() && !isFreedByReuse;
+  }
+
   /** Classifies a request with a known ID as a retry or as a reuse of the ID. */
   Applied.RequestStatus classifyDuplicate(RunInfo info, String requestId, int fingerprint) {
     return RequestFingerprint.differ(writer.request(info, requestId).fingerprint(), fingerprint)
@@ -147,15 +161,14 @@ public final class Signals {
   }
 
   void signal(Command.Signal s) {
+    int fingerprint = RequestFingerprint.of(s.update(), s.name(), s.value());
     RunInfo info = writer.info(s.workflowId());
     OpenRun run = info == null ? null : writer.openRun(info);
     Applied.RequestStatus status;
     if (info == null) {
       status = Applied.RequestStatus.NO_RUN;
-    } else if (isKnownRequest(info, s.requestId())) {
-      status =
-          classifyDuplicate(
-              info, s.requestId(), RequestFingerprint.of(s.update(), s.name(), s.value()));
+    } else if (CompletionToken.isResponse(s.name()) ? isKnownRequest(info, s.requestId()) : isRequestIdTaken(info, s.requestId(), fingerprint)) {
+      status = classifyDuplicate(info, s.requestId(), fingerprint);
     } else if (isReplaced(info, s.run())) {
       status = Applied.RequestStatus.REPLACED;
     } else if (run == null) {
@@ -173,7 +186,7 @@ public final class Signals {
             info,
             s.requestId(),
             RecordCodec.AuditEntry.of(s.update() ? "update" : "signal", s.name(), s.requester()),
-            RequestFingerprint.of(s.update(), s.name(), s.value()));
+fingerprint);
       }
       writer.events.add(new Applied.RequestsChanged(info, run.asks(), s.name()));
       status = Applied.RequestStatus.ACCEPTED;
@@ -293,7 +306,7 @@ public final class Signals {
     Applied.RequestStatus status;
     if (info == null) {
       status = Applied.RequestStatus.NO_RUN;
-    } else if (isKnownRequest(info, c.requestId())) {
+    } else if (isRequestIdTaken(info, c.requestId(), fingerprint)) {
       // The first attempt may have ended the run. Its retry must then report success, not that the
       // run has ended.
       status = classifyDuplicate(info, c.requestId(), fingerprint);

@@ -128,7 +128,8 @@ final class Starts {
     if (!command.signal().isEmpty()
         && run.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
       if (command.update()) {
-        signalOrRecordRequest(command, newest);
+        int fingerprint = RequestFingerprint.of(true, command.signal(), command.value());
+writer.events.add(new Applied.RequestHandled(start.workflowId(), command.requestId(), signals.classifyDuplicate(newest, command.requestId(), fingerprint)));
       } else {
         warnIfSignalDiffers(command, newest);
       }
