@@ -21,7 +21,7 @@ class TimeoutCausesTest {
       try {
         return charge(attempts);
       } catch (TimeoutException e) {
-        return e.getCause() + " " + List.of(e.getSuppressed());
+        return (e.getCause() instanceof TimeoutException last && last.getCause() == null ? "timeout" : e.getCause()) + " " + List.of(e.getSuppressed());
       }
     }
 
@@ -41,10 +41,10 @@ class TimeoutCausesTest {
   @ParameterizedTest
   @CsvSource({
     "HH, 0, null []",
-    "RHH, 0, null [java.net.ConnectException: attempt 1]",
-    "HRH, 0, null [java.net.ConnectException: attempt 2]",
-    "RH, 20, null [java.net.ConnectException: attempt 1]",
-    "RH, 47, null [java.net.ConnectException: attempt 1]",
+    "RHH, 0, timeout [java.net.ConnectException: attempt 1]",
+    "HRH, 0, timeout [java.net.ConnectException: attempt 2]",
+    "RH, 20, timeout [java.net.ConnectException: attempt 1]",
+    "RH, 47, timeout [java.net.ConnectException: attempt 1]",
     "R, 2, java.net.ConnectException: attempt 1 []"
   })
   void anErrorBeforeAnInterruptedAttemptIsOnlySuppressed(
