@@ -404,7 +404,8 @@ final class MethodTrace {
       }
       return;
     }
-    if (!isImmutable(field.typeSymbol())
+    // Most loggers have no state, so an application's logger counts only if a change of it is seen.
+    if (!field.typeSymbol().isPrimitive() && !IMMUTABLE.matcher(ClassIndex.internal(field.typeSymbol())).matches()
         && value.only(Aliases.Part.class).stream()
             .anyMatch(part -> !trace.isExact || trace.isOwned(part.target()))) {
       trace.mutableFields.add(target);
