@@ -12,6 +12,8 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -101,13 +103,29 @@ public final class RaftoralTransactionsAutoConfiguration {
       ListableBeanFactory beans,
       Environment environment,
       ObjectProvider<StartsListener> listeners) {
+    Transactions primary = transactions.getIfUnique();
     return new Starts(
-        transactions.stream().toList(),
-        transactions.getIfUnique(),
+        primary == null ? transactions.stream().toList() : availableBeans(primary, beans),
+        primary,
         clusterName(environment),
         client,
         beans.getBeanNamesForType(RaftoralClient.class).length > 1,
         listeners);
+  }
+
+  /** Next to a primary bean, a prototype or lazy one may be impossible to create at startup. */
+  private static List<Transactions> availableBeans(Transactions primary, ListableBeanFactory beans) {
+    List<Transactions> available = new ArrayList<>(List.of(primary));
+    for (String name : BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Transactions.class, false, true)) {
+      try {
+        if (beans.getBean(name) instanceof Transactions bean) {
+          available.add(bean);
+        }
+      } catch (BeanCreationException unavailable) {
+        LoggerFactory.getLogger(Starts.class).warn("The starts of the Transactions bean {} are not sent automatically, because it cannot be created yet. Call its dispatch method yourself", name, unavailable);
+      }
+    }
+    return available;
   }
 
   /** Called when the dispatchers have started. */

@@ -14,6 +14,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,12 @@ class TwoDatabasesTest {
                     Transactions.class,
                     () -> transactions,
                     bean -> bean.setPrimary(name.equals(primary)));
+      }
+
+      if (!primary.equals("none")) {
+        Supplier<Transactions> unavailable = () -> { throw new IllegalStateException("not available at startup"); };
+        application = application.withBean("archive", Transactions.class, unavailable, bean -> bean.setLazyInit(true))
+          .withBean("tenant", Transactions.class, unavailable, bean -> bean.setScope("prototype"));
       }
 
       application.run(
