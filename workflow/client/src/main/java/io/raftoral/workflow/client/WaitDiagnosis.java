@@ -36,11 +36,11 @@ final class WaitDiagnosis {
     return new StillRunningException(
         "workflow \""
             + id
-            + "\" had not finished after "
+            + "\" was not known to have finished after "
             + waited
             + (problem.isEmpty()
-                ? "; it is still running: wait longer (awaitResult(), --timeout), or see what it does now (describe)."
-                    + " If the cluster has no leader (cluster status), it may have finished"
+                ? "; either no leader could confirm its result (cluster status), or it is still running:"
+ + " wait longer (awaitResult(), --timeout), or see what it does now (describe)"
                 : blockedSuffix(problem)),
         problem);
   }
