@@ -293,14 +293,20 @@ final class BatchRoutes {
     }
   }
 
-  /** An empty string may come from a script's unset variable. Next to other conditions, it is taken for a form's blank field. */
+  /**
+   * An empty string may come from a script's unset variable. Next to other conditions, it is taken
+   * for a form's blank field.
+   */
   private static void requirePreviewOfEmptyCondition(Call call, BatchTask task, Start start) {
     boolean isDestructive =
         task.ends()
             || task.action() == BatchAction.RESTART
             || task.action() == BatchAction.FAIL_STEP;
     String empty = Filters.emptyCondition(call.body(JsonNode.class).path("filter"));
-    if (isDestructive && empty != null && start.asOf() == null && Objects.requireNonNull(start.filter()).matchesEveryOpenRun()) {
+    if (isDestructive
+        && empty != null
+        && start.asOf() == null
+        && Objects.requireNonNull(start.filter()).matchesEveryOpenRun()) {
       throw ProblemException.badRequest(
           "nothing was done: \"filter."
               + empty

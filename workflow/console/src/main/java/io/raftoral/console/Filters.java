@@ -163,8 +163,10 @@ record Filters(
 
   boolean matchesEveryOpenRun() {
     return mayMatchOpenRuns()
-        && Stream.of(type, idPrefix, text, failure, parent, changed, unchanged).allMatch(each -> each == null || each.isBlank())
-        && startedFrom == null && startedBefore == null
+        && Stream.of(type, idPrefix, text, failure, parent, changed, unchanged)
+            .allMatch(each -> each == null || each.isBlank())
+        && startedFrom == null
+        && startedBefore == null
         && (stuckSeconds == null || stuckSeconds == 0)
         && !Boolean.TRUE.equals(diverged)
         && conditions().isEmpty();

@@ -179,7 +179,8 @@ class BatchTargetsTest {
   @ValueSource(strings = {"idPrefix", "text", "failure", "parent"})
   void anEmptyConditionEndsRunsOnlyAfterAPreview(String field) {
     start("a");
-    String filter = "\"filter\": {\"status\": [\"RUNNING\"], \"newest\": true, \"" + field + "\": \"\"}";
+    String filter =
+        "\"filter\": {\"status\": [\"RUNNING\"], \"newest\": true, \"" + field + "\": \"\"}";
     for (String action : List.of("TERMINATE", "CANCEL", "RESTART", "FAIL_STEP")) {
       TestConsole.Reply refused =
           console.post(
@@ -201,8 +202,12 @@ class BatchTargetsTest {
   void anEmptyConditionNextToAnotherOneNeedsNoPreview(String field) {
     start("a");
     start("b");
-    execute("{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"%sa\", \"%s\": \"\"}}".formatted(prefix, field));
-    assertThat(List.of("a", "b")).map(this::status).containsExactly(RunStatus.TERMINATED, RunStatus.RUNNING);
+    execute(
+        "{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"%sa\", \"%s\": \"\"}}"
+            .formatted(prefix, field));
+    assertThat(List.of("a", "b"))
+        .map(this::status)
+        .containsExactly(RunStatus.TERMINATED, RunStatus.RUNNING);
   }
 
   static List<String> conditions() {

@@ -114,15 +114,22 @@ public final class RaftoralTransactionsAutoConfiguration {
   }
 
   /** Next to a primary bean, a prototype or lazy one may be impossible to create at startup. */
-  private static List<Transactions> availableBeans(Transactions primary, ListableBeanFactory beans) {
+  private static List<Transactions> availableBeans(
+      Transactions primary, ListableBeanFactory beans) {
     List<Transactions> available = new ArrayList<>(List.of(primary));
-    for (String name : BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Transactions.class, false, true)) {
+    for (String name :
+        BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
+            beans, Transactions.class, false, true)) {
       try {
         if (beans.getBean(name) instanceof Transactions bean) {
           available.add(bean);
         }
       } catch (BeanCreationException unavailable) {
-        LoggerFactory.getLogger(Starts.class).warn("The starts of the Transactions bean {} are not sent automatically, because it cannot be created yet. Call its dispatch method yourself", name, unavailable);
+        LoggerFactory.getLogger(Starts.class)
+            .warn(
+                "The starts of the Transactions bean {} are not sent automatically, because it cannot be created yet. Call its dispatch method yourself",
+                name,
+                unavailable);
       }
     }
     return available;

@@ -84,9 +84,16 @@ class TwoDatabasesTest {
       }
 
       if (!primary.equals("none")) {
-        Supplier<Transactions> unavailable = () -> { throw new IllegalStateException("not available at startup"); };
-        application = application.withBean("archive", Transactions.class, unavailable, bean -> bean.setLazyInit(true))
-          .withBean("tenant", Transactions.class, unavailable, bean -> bean.setScope("prototype"));
+        Supplier<Transactions> unavailable =
+            () -> {
+              throw new IllegalStateException("not available at startup");
+            };
+        application =
+            application
+                .withBean(
+                    "archive", Transactions.class, unavailable, bean -> bean.setLazyInit(true))
+                .withBean(
+                    "tenant", Transactions.class, unavailable, bean -> bean.setScope("prototype"));
       }
 
       application.run(

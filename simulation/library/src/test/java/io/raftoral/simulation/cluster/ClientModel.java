@@ -284,7 +284,9 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       }
       if (receipt == null
           || !receipt.recent
-              && (state.runs.get(receipt.run).deleted || !state.window().contains(receipt.run) || isFreedByReuse(state, call, receipt))) {
+              && (state.runs.get(receipt.run).deleted
+                  || !state.window().contains(receipt.run)
+                  || isFreedByReuse(state, call, receipt))) {
         new Step(state, response, next).execute(call);
       }
     }
@@ -292,7 +294,9 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
   }
 
   private static boolean isFreedByReuse(State state, Call call, Receipt receipt) {
-    return (call instanceof Signal || call instanceof Update || call instanceof Stop) && !call.equals(receipt.call) && receipt.run < state.runs.getLast().first;
+    return (call instanceof Signal || call instanceof Update || call instanceof Stop)
+        && !call.equals(receipt.call)
+        && receipt.run < state.runs.getLast().first;
   }
 
   static String requestIdOf(Call call) {

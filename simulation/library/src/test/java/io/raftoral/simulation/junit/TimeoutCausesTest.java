@@ -21,7 +21,11 @@ class TimeoutCausesTest {
       try {
         return charge(attempts);
       } catch (TimeoutException e) {
-        return (e.getCause() instanceof TimeoutException last && last.getCause() == null ? "timeout" : e.getCause()) + " " + List.of(e.getSuppressed());
+        return (e.getCause() instanceof TimeoutException last && last.getCause() == null
+                ? "timeout"
+                : e.getCause())
+            + " "
+            + List.of(e.getSuppressed());
       }
     }
 

@@ -405,7 +405,8 @@ final class MethodTrace {
       return;
     }
     // Most loggers have no state, so an application's logger counts only if a change of it is seen.
-    if (!field.typeSymbol().isPrimitive() && !IMMUTABLE.matcher(ClassIndex.internal(field.typeSymbol())).matches()
+    if (!field.typeSymbol().isPrimitive()
+        && !IMMUTABLE.matcher(ClassIndex.internal(field.typeSymbol())).matches()
         && value.only(Aliases.Part.class).stream()
             .anyMatch(part -> !trace.isExact || trace.isOwned(part.target()))) {
       trace.mutableFields.add(target);

@@ -40,7 +40,7 @@ final class WaitDiagnosis {
             + waited
             + (problem.isEmpty()
                 ? "; either no leader could confirm its result (cluster status), or it is still running:"
- + " wait longer (awaitResult(), --timeout), or see what it does now (describe)"
+                    + " wait longer (awaitResult(), --timeout), or see what it does now (describe)"
                 : blockedSuffix(problem)),
         problem);
   }

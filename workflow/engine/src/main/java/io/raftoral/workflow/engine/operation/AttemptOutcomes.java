@@ -261,7 +261,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   /**
    * Like {@link #logFailure}. Under a total timeout, the last other error becomes the cause. It is
    * only suppressed if an attempt may have run since, because code may conclude from a cause such
-   * as a refused connection that nothing has happened. The cause is then that attempt's own timeout, since released code expects a cause.
+   * as a refused connection that nothing has happened. The cause is then that attempt's own
+   * timeout, since released code expects a cause.
    */
   private Result.Failure logTimeout(Throwable thrown, boolean mayHaveRun) {
     Result.Failure timeout = logFailure(thrown);
@@ -272,7 +273,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     boolean timedOutBefore = previous.type().equals(timeout.type());
     Result.Failure cause = timedOutBefore ? previous.origin().cause() : previous;
     List<Result.Failure> suppressed = timedOutBefore ? previous.origin().suppressed() : List.of();
-boolean isAlreadySuppressed = cause != null && cause.type().equals(timeout.type()) && !suppressed.isEmpty();
+    boolean isAlreadySuppressed =
+        cause != null && cause.type().equals(timeout.type()) && !suppressed.isEmpty();
     Result.Origin origin =
         mayHaveRun && cause != null && !isAlreadySuppressed
             ? new Result.Origin(timeout.origin().lines(), timeout, List.of(cause))

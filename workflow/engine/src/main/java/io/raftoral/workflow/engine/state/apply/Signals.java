@@ -22,10 +22,10 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.store.OpenRun;
-import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.engine.state.store.LineageReader;
+import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateReader.RequestState;
+import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
@@ -95,13 +95,15 @@ public final class Signals {
   }
 
   /**
-   * Like {@link #isKnownRequest}, but a run that reuses a workflow ID may give an old request ID to a different request, which cannot be a redelivery.
+   * Like {@link #isKnownRequest}, but a run that reuses a workflow ID may give an old request ID to
+   * a different request, which cannot be a redelivery.
    */
   private boolean isRequestIdTaken(RunInfo info, String requestId, int fingerprint) {
     RequestState earlier = writer.request(info, requestId);
-    boolean isFreedByReuse = LineageReader.isBeforeReuse(earlier.run(), info)
-        && RequestFingerprint.differ(earlier.fingerprint(), fingerprint)
-        && writer.request(info.slot(), info.run(), requestId) == null;
+    boolean isFreedByReuse =
+        LineageReader.isBeforeReuse(earlier.run(), info)
+            && RequestFingerprint.differ(earlier.fingerprint(), fingerprint)
+            && writer.request(info.slot(), info.run(), requestId) == null;
     return earlier.known() && !isFreedByReuse;
   }
 
@@ -167,7 +169,9 @@ public final class Signals {
     Applied.RequestStatus status;
     if (info == null) {
       status = Applied.RequestStatus.NO_RUN;
-    } else if (CompletionToken.isResponse(s.name()) ? isKnownRequest(info, s.requestId()) : isRequestIdTaken(info, s.requestId(), fingerprint)) {
+    } else if (CompletionToken.isResponse(s.name())
+        ? isKnownRequest(info, s.requestId())
+        : isRequestIdTaken(info, s.requestId(), fingerprint)) {
       status = classifyDuplicate(info, s.requestId(), fingerprint);
     } else if (isReplaced(info, s.run())) {
       status = Applied.RequestStatus.REPLACED;
@@ -186,7 +190,7 @@ public final class Signals {
             info,
             s.requestId(),
             RecordCodec.AuditEntry.of(s.update() ? "update" : "signal", s.name(), s.requester()),
-fingerprint);
+            fingerprint);
       }
       writer.events.add(new Applied.RequestsChanged(info, run.asks(), s.name()));
       status = Applied.RequestStatus.ACCEPTED;

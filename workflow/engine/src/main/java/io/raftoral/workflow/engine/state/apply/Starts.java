@@ -129,7 +129,11 @@ final class Starts {
         && run.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
       if (command.update()) {
         int fingerprint = RequestFingerprint.of(true, command.signal(), command.value());
-writer.events.add(new Applied.RequestHandled(start.workflowId(), command.requestId(), signals.classifyDuplicate(newest, command.requestId(), fingerprint)));
+        writer.events.add(
+            new Applied.RequestHandled(
+                start.workflowId(),
+                command.requestId(),
+                signals.classifyDuplicate(newest, command.requestId(), fingerprint)));
       } else {
         warnIfSignalDiffers(command, newest);
       }
