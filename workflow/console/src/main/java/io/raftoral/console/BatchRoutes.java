@@ -293,24 +293,18 @@ final class BatchRoutes {
     }
   }
 
-  /**
-   * An empty string may come from a script's unset variable. Next to other conditions, it is taken
-   * for a form's blank field.
-   */
+  /** An empty string usually comes from a script's unset variable. */
   private static void requirePreviewOfEmptyCondition(Call call, BatchTask task, Start start) {
     boolean isDestructive =
         task.ends()
             || task.action() == BatchAction.RESTART
             || task.action() == BatchAction.FAIL_STEP;
     String empty = Filters.emptyCondition(call.body(JsonNode.class).path("filter"));
-    if (isDestructive
-        && empty != null
-        && start.asOf() == null
-        && Objects.requireNonNull(start.filter()).matchesEveryOpenRun()) {
+    if (isDestructive && empty != null && start.asOf() == null) {
       throw ProblemException.badRequest(
           "nothing was done: \"filter."
               + empty
-              + "\" is empty, and no other condition excludes an open run. Give it a value, omit it, or send the \"asOf\" of a dry run");
+              + "\" is empty, which may select every run. Give it a value, omit it, or send the \"asOf\" of a dry run");
     }
   }
 

@@ -161,17 +161,6 @@ record Filters(
         .orElse(null);
   }
 
-  boolean matchesEveryOpenRun() {
-    return mayMatchOpenRuns()
-        && Stream.of(type, idPrefix, text, failure, parent, changed, unchanged)
-            .allMatch(each -> each == null || each.isBlank())
-        && startedFrom == null
-        && startedBefore == null
-        && (stuckSeconds == null || stuckSeconds == 0)
-        && !Boolean.TRUE.equals(diverged)
-        && conditions().isEmpty();
-  }
-
   boolean mayMatchOpenRuns() {
     return (status == null || status.isEmpty() || status.contains(RunStatus.RUNNING))
         && endedFrom == null

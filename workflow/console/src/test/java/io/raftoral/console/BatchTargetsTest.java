@@ -179,8 +179,7 @@ class BatchTargetsTest {
   @ValueSource(strings = {"idPrefix", "text", "failure", "parent"})
   void anEmptyConditionEndsRunsOnlyAfterAPreview(String field) {
     start("a");
-    String filter =
-        "\"filter\": {\"status\": [\"RUNNING\"], \"newest\": true, \"" + field + "\": \"\"}";
+    String filter = "\"filter\": {\"" + field + "\": \"\"}";
     for (String action : List.of("TERMINATE", "CANCEL", "RESTART", "FAIL_STEP")) {
       TestConsole.Reply refused =
           console.post(
@@ -195,19 +194,6 @@ class BatchTargetsTest {
     JsonNode preview = console.post("/batches?dryRun=true", "{" + fields + "}").json();
     execute("{" + fields + ", \"asOf\": " + preview.get("asOf") + "}");
     assertThat(status("a")).isEqualTo(RunStatus.TERMINATED);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"text", "startedBefore"})
-  void anEmptyConditionNextToAnotherOneNeedsNoPreview(String field) {
-    start("a");
-    start("b");
-    execute(
-        "{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"%sa\", \"%s\": \"\"}}"
-            .formatted(prefix, field));
-    assertThat(List.of("a", "b"))
-        .map(this::status)
-        .containsExactly(RunStatus.TERMINATED, RunStatus.RUNNING);
   }
 
   static List<String> conditions() {
