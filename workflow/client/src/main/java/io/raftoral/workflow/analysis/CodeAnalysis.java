@@ -163,7 +163,7 @@ public final class CodeAnalysis {
         Predicate<String> application = Application.loadedWith(code, name);
         return !code.isHidden() && ShapeReader.isWorkflow(model)
             ? of(index, model, application)
-            : of(index, PlainCode.of(index, model, code), application);
+            : of(index, PlainCode.of(index, model, code, true), application);
       }
     } catch (RuntimeException failed) {
       return new CodeAnalysis(StateTrace.unknown(index, name, failed));

@@ -23,7 +23,7 @@ public final class LambdaSites {
       };
 
   /** A call instruction in a method of the class that contains the lambda. */
-  public record Call(String method, String descriptor, int bytecodeIndex) {}
+  public record Call(String method, String descriptor, int bytecodeIndex, int line) {}
 
   private LambdaSites() {}
 
@@ -45,7 +45,8 @@ public final class LambdaSites {
                                 new Call(
                                     frame.getMethodName(),
                                     frame.getDescriptor(),
-                                    frame.getByteCodeIndex()))
+                                    frame.getByteCodeIndex(),
+                                    frame.getLineNumber()))
                         .toList());
     CALLS.get(code.getClass()).compareAndSet(null, calls);
   }

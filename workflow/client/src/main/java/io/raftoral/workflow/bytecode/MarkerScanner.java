@@ -5,18 +5,22 @@ import java.io.UncheckedIOException;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
 import java.lang.classfile.Instruction;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.instruction.ConstantInstruction;
 import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LineNumber;
 import java.lang.classfile.instruction.NewObjectInstruction;
 import java.lang.classfile.instruction.StoreInstruction;
 import java.lang.constant.ConstantDesc;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
@@ -100,7 +104,7 @@ public final class MarkerScanner {
 
   private SortedMap<String, Integer> scan(Class<?> type, Consumer<MethodModel> visitor) {
     if (type.isHidden()) {
-      load(root).ifPresent(host -> lambdaCandidates(host, type).forEach(this::visitHandles));
+      load(root).ifPresent(host -> lambdaCandidates(host, type, true).forEach(this::visitHandles));
     } else {
       visitClass(root);
     }
@@ -114,15 +118,21 @@ public final class MarkerScanner {
   /**
    * Returns the instruction that created the lambda or, if that is unknown, all instructions in its
    * class that create workflow code.
+   *
+   * @param usesLines whether to identify the lambda even if an agent has instrumented its class
    */
-  public static List<InvokeDynamicInstruction> lambdaCandidates(ClassModel host, Class<?> lambda) {
+  public static List<InvokeDynamicInstruction> lambdaCandidates(
+      ClassModel host, Class<?> lambda, boolean usesLines) {
     for (LambdaSites.Call call : LambdaSites.calls(lambda)) {
       for (MethodModel method : host.methods()) {
         boolean isCaller =
             method.methodName().equalsString(call.method())
                 && method.methodType().equalsString(call.descriptor());
         InvokeDynamicInstruction argument =
-            isCaller ? lambdaArgument(method, call.bytecodeIndex()) : null;
+            isCaller
+                ? lambdaArgument(
+                    method, usesLines ? compiledIndex(method, call) : call.bytecodeIndex())
+                : null;
         if (argument != null) {
           return List.of(argument);
         }
@@ -135,6 +145,29 @@ public final class MarkerScanner {
         .toList();
   }
 
+  /** Returns a call's index in the class file. An agent shifts the indexes, but keeps the lines. */
+  private static int compiledIndex(MethodModel method, LambdaSites.Call call) {
+    List<Integer> onLine = new ArrayList<>();
+    int index = 0;
+    int line = -1;
+    for (CodeElement element : method.code().map(CodeModel::elementList).orElse(List.of())) {
+      if (element instanceof LineNumber number) {
+        line = number.line();
+      } else if (element instanceof Instruction instruction) {
+        if (line == call.line()
+            && index == call.bytecodeIndex()
+            && instruction instanceof InvokeInstruction) {
+          return index;
+        }
+        if (line == call.line() && acceptsWorkflowCode(instruction)) {
+          onLine.add(index);
+        }
+        index += instruction.sizeInBytes();
+      }
+    }
+    return call.line() > 0 && onLine.size() == 1 ? onLine.getFirst() : call.bytecodeIndex();
+  }
+
   /**
    * The lambda that is written directly among the arguments of the call at {@code callIndex}, or
    * null.
@@ -145,7 +178,6 @@ public final class MarkerScanner {
     int index = 0;
     for (Instruction instruction : instructions(method)) {
       if (index >= callIndex) {
-        // An agent that instruments the class shifts the indexes.
         return index == callIndex && acceptsWorkflowCode(instruction) ? last : null;
       }
       if (createsWorkflowCode(instruction)) {

@@ -10,12 +10,20 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.wire.TypeVersion;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeTransform;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -54,6 +62,56 @@ class MarkerScannerTest {
     assertThat(markers((context, input) -> context.changed("first"))).containsOnlyKeys("first");
     assertThat(markers((context, input) -> context.changed("second"))).containsOnlyKeys("second");
     assertThat(markers((context, input) -> input)).isEmpty();
+  }
+
+  public static class TwoLambdas implements Supplier<List<WorkflowType<?, ?>>> {
+    @Override
+    public List<WorkflowType<?, ?>> get() {
+      return List.of(
+          WorkflowType.of("a", 1, String.class, Object.class, (run, _) -> run.changed("a")),
+          WorkflowType.of("b", 1, String.class, Object.class, (run, _) -> run.changed("b")));
+    }
+  }
+
+  /** One of the shifts moves the first call to the index that the second has in the class file. */
+  @Test
+  void lambdasAreIdentifiedAfterAnAgentHasInsertedCode() throws Exception {
+    for (int shift = 0; shift < 32; shift++) {
+      var types = (List<?>) instrumentedLambdas(shift).get();
+      assertThat(types)
+          .as("%d inserted bytes", shift)
+          .map(type -> MarkerScanner.markers(((WorkflowType<?, ?>) type).code()).toString())
+          .containsExactly("{a=1}", "{b=1}");
+    }
+  }
+
+  private static Supplier<?> instrumentedLambdas(int shift) throws Exception {
+    ClassLoader parent = TwoLambdas.class.getClassLoader();
+    String name = TwoLambdas.class.getName();
+    CodeTransform insertion =
+        new CodeTransform() {
+          @Override
+          public void atStart(CodeBuilder code) {
+            IntStream.range(0, shift).forEach(_ -> code.nop());
+          }
+
+          @Override
+          public void accept(CodeBuilder code, CodeElement element) {
+            code.with(element);
+          }
+        };
+    byte[] original = Objects.requireNonNull(ClassSource.of(parent).bytes(name.replace('.', '/')));
+    byte[] bytes =
+        ClassFile.of()
+            .transformClass(
+                ClassFile.of().parse(original), ClassTransform.transformingMethodBodies(insertion));
+    Class<?> type =
+        new ClassLoader(parent) {
+          Class<?> define() {
+            return defineClass(name, bytes, 0, bytes.length);
+          }
+        }.define();
+    return (Supplier<?>) type.getConstructor().newInstance();
   }
 
   @Test
