@@ -58,8 +58,8 @@ final class DataSourceScope implements TransactionScope {
       connection.commit();
     } catch (Throwable failed) {
       currentTransaction.remove();
-      rollBack(connection, failed);
-      release(connection, originalSettings);
+      // Restoring auto-commit would commit a transaction that is still open.
+      release(connection, rollBack(connection, failed) ? originalSettings : null);
       throw failed;
     }
     currentTransaction.remove();
@@ -70,18 +70,27 @@ final class DataSourceScope implements TransactionScope {
 
   /**
    * Rolls back. If that fails, aborts the connection so that it does not return to its pool with an
-   * unfinished transaction.
+   * unfinished transaction, and returns false.
    */
-  private static void rollBack(Connection connection, Throwable failed) {
+  private static boolean rollBack(Connection connection, Throwable failed) {
     try {
       connection.rollback();
-    } catch (SQLException broken) {
-      failed.addSuppressed(broken);
+      return true;
+    } catch (SQLException | RuntimeException | OutOfMemoryError broken) {
+      suppress(failed, broken);
       try {
         connection.abort(Runnable::run);
-      } catch (SQLException abortFailure) {
-        failed.addSuppressed(abortFailure);
+      } catch (SQLException | RuntimeException abortFailure) {
+        suppress(failed, abortFailure);
       }
+      return false;
+    }
+  }
+
+  private static void suppress(Throwable failed, Throwable later) {
+    // A broken connection may throw the same instance again.
+    if (!later.equals(failed)) {
+      failed.addSuppressed(later);
     }
   }
 
