@@ -101,7 +101,7 @@ final class QueueDeclarations implements SmartLifecycle {
       try {
         Thread.sleep(RETRY_DELAY);
       } catch (InterruptedException closing) {
-        return;
+        Thread.currentThread().interrupt();
       }
     }
   }

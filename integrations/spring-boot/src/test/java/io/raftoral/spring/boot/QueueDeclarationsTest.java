@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,5 +33,21 @@ class QueueDeclarationsTest {
         declarations.stop();
       }
     }
+  }
+
+  @Test
+  void stoppingDuringAnOutageEndsTheRetriesOfEveryQueue() throws InterruptedException {
+    CompletableFuture<Thread> declaring = new CompletableFuture<>();
+    RaftoralClient unavailable = LazyProxy.of(RaftoralClient.class, () -> {
+      declaring.complete(Thread.currentThread());
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "no leader");
+    });
+    QueueDeclarations declarations = new QueueDeclarations(unavailable, Map.of("mail", QueueLimits.atMost(1), "reports", QueueLimits.atMost(1)));
+    Thread.startVirtualThread(declarations::start);
+    Thread thread = declaring.join();
+
+    declarations.stop();
+
+    assertThat(thread.join(Duration.ofSeconds(10))).isTrue();
   }
 }
