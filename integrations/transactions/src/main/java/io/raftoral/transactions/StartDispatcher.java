@@ -137,7 +137,7 @@ public final class StartDispatcher implements AutoCloseable {
         if (mayHaveMore) {
           continue;
         }
-      } catch (SQLException | RuntimeException failed) {
+      } catch (SQLException | RuntimeException | OutOfMemoryError failed) {
         if (!failing && !closed) {
           Transactions.LOG.warn(
               "transactional workflow starts are delayed because raftoral_starts cannot be read; retrying",
@@ -163,7 +163,7 @@ public final class StartDispatcher implements AutoCloseable {
   private void refreshCounts() {
     try {
       sample = new Sample(scope.inTransaction(this::inspect), System.nanoTime(), false);
-    } catch (SQLException | RuntimeException failed) {
+    } catch (SQLException | RuntimeException | OutOfMemoryError failed) {
       Sample last = sample;
       if (!last.refreshFailed() && !closed) {
         Transactions.LOG.warn("the starts in raftoral_starts cannot be counted; retrying", failed);

@@ -42,6 +42,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -666,6 +667,29 @@ abstract class StartsContract {
       await().atMost(Duration.ofMinutes(1)).until(waiting, count -> count == 1);
     } finally {
       database.execute("ALTER TABLE raftoral_sent_starts RENAME COLUMN broken TO run_number");
+    }
+  }
+
+  @Test
+  void theDispatcherSurvivesATemporaryLackOfMemory() {
+    transactions.<@Nullable Void, RuntimeException>inTransaction(
+        connection -> {
+          insertOrderAndStartCheckout(connection, "memory");
+          return null;
+        });
+    // The first error hits a batch, and the second the count that follows it.
+    AtomicInteger errors = new AtomicInteger(2);
+    DataSource faulty =
+        new FaultySource(
+            source(),
+            () -> {
+              if (errors.getAndDecrement() > 0) {
+                throw new OutOfMemoryError("injected");
+              }
+            });
+    try (StartDispatcher dispatcher = Transactions.of(faulty).dispatch(client)) {
+      await().atMost(Duration.ofSeconds(20)).until(() -> !ids("memory").isEmpty());
+      assertThat(dispatcher.counts().failed()).isZero();
     }
   }
 }

@@ -133,8 +133,13 @@ final class WaitSession {
     int node = ThreadLocalRandom.current().nextInt(addresses.size());
     while (resetOrStop()) {
       HostPort target = addresses.get(node);
-      if (runSession(target) instanceof Answer.Refused refused) {
-        onFailure(target, refused);
+      try {
+        if (runSession(target) instanceof Answer.Refused refused) {
+          onFailure(target, refused);
+        }
+      } catch (RuntimeException | OutOfMemoryError failed) {
+        // No other thread would take over the waits.
+        onFailure(target, new Answer.Refused(Answer.Refusal.UNAVAILABLE, failed.toString()));
       }
       node = (node + 1) % addresses.size();
     }

@@ -377,7 +377,7 @@ final class WorkerLoop implements Worker {
           CompletableFuture<Answer> future;
           try {
             future = runtime.send(address, request, timeoutMs);
-          } catch (RuntimeException failed) {
+          } catch (RuntimeException | OutOfMemoryError failed) {
             future = CompletableFuture.failedFuture(failed);
           }
           Futures.whenDone(

@@ -2,6 +2,7 @@ package io.raftoral.workflow.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.raftoral.proto.Roster;
 import io.raftoral.workflow.EffectContext;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class WorkerLoopTest {
@@ -75,6 +77,38 @@ class WorkerLoopTest {
         .filteredOn(TaskReport::isFinal)
         .extracting(TaskReport::progress)
         .containsExactly("7".getBytes(UTF_8));
+  }
+
+  @Test
+  void aRequestThatRunsOutOfMemoryIsRepeated() {
+    for (int failing = 0; failing <= 6; failing++) {
+      AtomicInteger untilFailure = new AtomicInteger(failing);
+      ExhaustedRuntime runtime =
+          new ExhaustedRuntime() {
+            @Override
+            public CompletableFuture<Answer> send(String address, Request request, long timeoutMs) {
+              if (untilFailure.decrementAndGet() == 0) {
+                throw new OutOfMemoryError("injected");
+              }
+              return super.send(address, request, timeoutMs);
+            }
+          };
+      Worker.Builder worker =
+          new WorkerBuilder(() -> runtime, Envelopes.NONE)
+              .handle(TaskType.of("mail", String.class, String.class), (input, effect) -> input);
+
+      assertThatCode(
+              () -> {
+                worker.start();
+                runtime.advanceTo(60_000);
+              })
+          .doesNotThrowAnyException();
+
+      assertThat(runtime.reports)
+          .as("request %d fails", failing)
+          .filteredOn(TaskReport::isFinal)
+          .hasSize(2);
+    }
   }
 
   private record Timer(long dueMs, Runnable action) {}
