@@ -141,9 +141,11 @@ final class BatchFile {
     try (BufferedReader in =
         new BufferedReader(
             new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
-      Head head =
-          Json.MAPPER.readValue(
-              envelopes.open("a batch", String.valueOf(in.readLine())), Head.class);
+      String header = in.readLine();
+      if (header == null) {
+        throw new IOException("it is empty");
+      }
+      Head head = Json.MAPPER.readValue(envelopes.open("a batch", header), Head.class);
       List<Line> lines = new ArrayList<>();
       for (String stored = in.readLine(); stored != null; stored = in.readLine()) {
         String line = envelopes.showText(stored);

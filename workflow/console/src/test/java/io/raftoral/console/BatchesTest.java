@@ -155,6 +155,17 @@ class BatchesTest {
         .containsExactly(RUNS);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", "\0\0\0\0", "{\"batch\":\"2", "encrypted(k1:AAA"})
+  void aFileWithAnIncompleteHeaderIsIgnored(String content) throws IOException {
+    var _ = BatchFile.create(directory, head(), Envelopes.NONE);
+    Files.writeString(directory.resolve("2.ndjson"), content);
+
+    assertThat(new Batches(fakeClient(_ -> {}), directory, Envelopes.NONE).latest())
+        .extracting(BatchView::batch)
+        .containsExactly("1");
+  }
+
   @Test
   void stagesStaySequentialWhenAnotherConsoleTakesOver() {
     Batches first =
