@@ -108,6 +108,8 @@ public final class RaftClient implements AutoCloseable {
     Connections(String cluster, Security security) {
       this.cluster = cluster;
       this.security = security;
+      // At the thread limit, submit would otherwise throw after it has queued its command.
+      timer.prestartCoreThread();
     }
 
     @Override
@@ -127,6 +129,9 @@ public final class RaftClient implements AutoCloseable {
                 RequestFailedException.Reason.UNREACHABLE,
                 String.valueOf(unusableAddress.getMessage()),
                 false));
+      } catch (RuntimeException | OutOfMemoryError e) {
+        // The process may lack file descriptors or threads. The queue retries a failed attempt.
+        return CompletableFuture.failedFuture(e);
       }
     }
 

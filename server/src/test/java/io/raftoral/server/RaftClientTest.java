@@ -8,6 +8,7 @@ import static io.raftoral.server.TestServers.failure;
 import static io.raftoral.server.TestServers.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.transport.NettyRequestChannel;
@@ -15,6 +16,7 @@ import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.Security;
 import io.raftoral.transport.testing.TestAuthority;
+import io.raftoral.transport.testing.ThreadLimit;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.TlsContext;
 import io.raftoral.transport.tls.TlsFiles;
@@ -49,6 +51,34 @@ class RaftClientTest {
       servers.get("n1").close();
       assertThat(results.stream().map(TestServers::text)).isEqualTo(numbers);
       assertThat(text(client.read(new byte[0]))).isEqualTo(String.join(",", numbers));
+    }
+  }
+
+  @Test
+  void recoversIfItsIoThreadCannotStartAtTheFirstRequest() {
+    try (TestServers servers = new TestServers(root, 1);
+        ThreadLimit limit = new ThreadLimit();
+        RaftClient client = client(servers).requestTimeout(Duration.ofMillis(300)).build()) {
+      limit.reachIn(DefaultThreadFactory.class);
+      assertThat(failure(client.read(new byte[0]))).isInstanceOf(NotAppliedException.class);
+      limit.reachIn(Void.class);
+
+      servers.start("n1", RaftServerBuilder::acceptClients).submit(bytes("a")).join();
+      eventually().ignoreExceptions().until(() -> text(client.read(new byte[0])).equals("a"));
+    }
+  }
+
+  @Test
+  void submittingStartsNoThread() {
+    try (TestServers servers = new TestServers(root, 1);
+        ThreadLimit limit = new ThreadLimit();
+        RaftClient client = client(servers).build()) {
+      limit.reachIn(RaftClient.class);
+      CompletableFuture<byte[]> result = client.submit(bytes("a"));
+      limit.reachIn(Void.class);
+
+      servers.start("n1", RaftServerBuilder::acceptClients);
+      assertThat(text(result)).isEqualTo("1");
     }
   }
 

@@ -30,6 +30,10 @@ public final class EventLoops {
     if (sharedLoop == null) {
       sharedLoop = create("raftoral-client-io");
     }
+    if (referenceCount == 0) {
+      // Starts the thread now, so that no request is queued on a loop that cannot start.
+      sharedLoop.execute(() -> {});
+    }
     referenceCount++;
     return sharedLoop;
   }
