@@ -11,12 +11,17 @@ import io.raftoral.storage.StorageException;
 import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.transport.NettyTransport;
 import io.raftoral.transport.NodeCondition;
+import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -191,12 +196,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
     try {
       CompletableFuture<Status> status = new CompletableFuture<>();
       group.status(status::complete);
-      LowDiskAction action =
-          LowDiskAction.of(
-              condition,
-              status.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS),
-              transport::condition,
-              members::nameOf);
+      LowDiskAction action = chooseAction(status.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS));
       updateRefusal(action.refusal());
       // A leader does not transfer leadership until its engine is active.
       if (action.successor() != Message.NOBODY
@@ -213,6 +213,47 @@ final class DiskSpaceMonitor implements AutoCloseable {
       }
     } catch (ExecutionException | TimeoutException | RaftoralException e) {
       log.debug("Node {} could not complete its disk space check", members.self().name(), e);
+    }
+  }
+
+  private LowDiskAction chooseAction(Status raft) throws InterruptedException {
+    Set<Long> skipped = new HashSet<>();
+    while (true) {
+      LowDiskAction action =
+          LowDiskAction.of(
+              condition,
+              raft,
+              node -> skipped.contains(node) ? NodeCondition.SILENT : transport.condition(node),
+              members::nameOf);
+      if (action.successor() == Message.NOBODY || !wouldReturnLeadership(action.successor())) {
+        return action;
+      }
+      skipped.add(action.successor());
+    }
+  }
+
+  /**
+   * Whether a node executes no workflows, and would therefore transfer leadership back to this one.
+   */
+  private boolean wouldReturnLeadership(long node) throws InterruptedException {
+    if (engine.isSafeMode() || engine.replayGate().status().gated()) {
+      return false;
+    }
+    try {
+      Answer answer =
+          members
+              .request(node, new Request.AskNode(true), CHECK_INTERVAL_MS)
+              .get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+      if (!(answer instanceof Answer.Node peer)) {
+        return false;
+      }
+      BuildStatus build = peer.status().build();
+      boolean safeMode =
+          peer.status().warnings().stream()
+              .anyMatch(each -> each.startsWith(UserCodeMonitor.SAFE_MODE));
+      return build != null && build.gated() || safeMode && !engine.ownership().isShared();
+    } catch (ExecutionException | TimeoutException unresponsive) {
+      return false;
     }
   }
 
@@ -326,7 +367,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
                     + names.apply(raft.node())
                     + " has only "
                     + formatSize(leaderCondition.freeDiskBytes())
-                    + " of disk left, and no other voter is known to have clearly more");
+                    + " of disk left, and no other voter that can lead is known to have clearly more");
       }
       return new LowDiskAction(
           Message.NOBODY,

@@ -42,7 +42,7 @@ final class UserCodeMonitor implements AutoCloseable {
   private static final String STARVED = "virtual threads are starved";
 
   /** The prefix of the warning of a node in safe mode; it must not change either. */
-  private static final String SAFE_MODE = "safe mode is on";
+  static final String SAFE_MODE = "safe mode is on";
 
   /**
    * A leader waits this long before it transfers leadership, so that a successor with the same

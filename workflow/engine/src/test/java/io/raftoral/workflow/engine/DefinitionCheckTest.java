@@ -3,8 +3,8 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.BuildStatus;
-import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Request;
@@ -46,9 +46,19 @@ class DefinitionCheckTest {
     cluster.settle();
     cluster.announceAll();
     cluster.advance(3_000);
-    Schedule schedule = new Schedule("s", "report", DeployedCluster.json("{'region':'retired'}"),
-            ScheduleTiming.every(Duration.ofDays(1)), OverlapPolicy.ALLOW, 60_000, Map.of(), 0, Schedule.Progress.NONE);
-    var created = cluster.engine(1).requests().execute(new Request.CreateSchedule(schedule, "create"));
+    Schedule schedule =
+        new Schedule(
+            "s",
+            "report",
+            DeployedCluster.json("{'region':'retired'}"),
+            ScheduleTiming.every(Duration.ofDays(1)),
+            OverlapPolicy.ALLOW,
+            60_000,
+            Map.of(),
+            0,
+            Schedule.Progress.NONE);
+    var created =
+        cluster.engine(1).requests().execute(new Request.CreateSchedule(schedule, "create"));
     cluster.settle();
     assertThat(created).isCompleted();
 
@@ -60,6 +70,7 @@ class DefinitionCheckTest {
     cluster.announce(3);
     cluster.advance(3_000);
 
-    assertThat(cluster.engine(3).replayGate().status().replayCheck()).isNotEqualTo(BuildStatus.CHECKING);
+    assertThat(cluster.engine(3).replayGate().status().replayCheck())
+        .isNotEqualTo(BuildStatus.CHECKING);
   }
 }

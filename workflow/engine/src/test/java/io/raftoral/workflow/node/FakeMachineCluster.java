@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,6 +28,9 @@ import java.util.function.Function;
 /** An in-process cluster whose clocks and free disk space the test controls. */
 final class FakeMachineCluster implements AutoCloseable {
   private final SortedMap<String, RaftoralNode> nodes = new TreeMap<>();
+  private final SortedMap<String, HostPort> peers = new TreeMap<>();
+  private final Path directory;
+  private final Function<String, NodeEnvironment> machines;
 
   /**
    * Starts nodes n1, n2 and so on.
@@ -38,52 +42,62 @@ final class FakeMachineCluster implements AutoCloseable {
       int count,
       WorkflowType<?, ?> type,
       Function<String, NodeEnvironment> machines) {
-    SortedMap<String, HostPort> peers = new TreeMap<>();
+    this.directory = directory;
+    this.machines = machines;
     List<Integer> ports = FreePorts.find(count);
     for (int i = 0; i < count; i++) {
       peers.put("n" + (i + 1), new HostPort("127.0.0.1", ports.get(i)));
     }
-    peers.forEach(
-        (name, address) -> {
-          NodeSettings settings =
-              new NodeSettings(
-                  "c",
-                  name,
-                  address,
-                  address,
-                  peers,
-                  List.of(),
-                  directory.resolve(name),
-                  null,
-                  null,
-                  false,
-                  TestCluster.ELECTION_TIMEOUT,
-                  Duration.ofSeconds(5),
-                  RunLimits.DEFAULT,
-                  100,
-                  10,
-                  64 << 20,
-                  64 << 20,
-                  LogStoreType.ROCKSDB,
-                  null,
-                  List.of(),
-                  Map.of(),
-                  Owners.LEADER,
-                  Set.of(),
-                  List.of(type),
-                  NodeListener.NONE,
-                  List.of(),
-                  List.of(),
-                  null,
-                  null,
-                  false,
-                  false,
-                  ReplayCheck.REPORT,
-                  BootstrapPolicy.MAJORITY,
-                  null,
-                  new TreeMap<>());
-          nodes.put(name, RunningNode.start(settings, machines.apply(name)));
-        });
+    peers.keySet().forEach(name -> start(name, type, false, ReplayCheck.REPORT));
+  }
+
+  /** Restarts a node with the replay check enforced. */
+  void restart(String name, WorkflowType<?, ?> type, boolean safeMode) {
+    Objects.requireNonNull(nodes.get(name)).close();
+    start(name, type, safeMode, ReplayCheck.ENFORCE);
+  }
+
+  private void start(
+      String name, WorkflowType<?, ?> type, boolean safeMode, ReplayCheck replayCheck) {
+    HostPort address = Objects.requireNonNull(peers.get(name));
+    NodeSettings settings =
+        new NodeSettings(
+            "c",
+            name,
+            address,
+            address,
+            peers,
+            List.of(),
+            directory.resolve(name),
+            null,
+            null,
+            false,
+            TestCluster.ELECTION_TIMEOUT,
+            Duration.ofSeconds(5),
+            RunLimits.DEFAULT,
+            100,
+            10,
+            64 << 20,
+            64 << 20,
+            LogStoreType.ROCKSDB,
+            null,
+            List.of(),
+            Map.of(),
+            Owners.LEADER,
+            Set.of(),
+            List.of(type),
+            NodeListener.NONE,
+            List.of(),
+            List.of(),
+            null,
+            null,
+            safeMode,
+            false,
+            replayCheck,
+            BootstrapPolicy.MAJORITY,
+            null,
+            new TreeMap<>());
+    nodes.put(name, RunningNode.start(settings, machines.apply(name)));
   }
 
   RaftoralClient client() {

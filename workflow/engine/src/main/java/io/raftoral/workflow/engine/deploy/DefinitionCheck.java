@@ -75,10 +75,12 @@ public final class DefinitionCheck {
               } catch (RuntimeException | LinkageError e) {
                 result.complete(
                     new ReplayResult.Inconclusive(subject + " could not be read: " + e));
-} catch (Error e) {
-// The message may quote the input.
-result.complete(new ReplayResult.Inconclusive(subject + " could not be read: " + e.getClass().getName()));
-throw e;
+              } catch (Error e) {
+                // The message may quote the input.
+                result.complete(
+                    new ReplayResult.Inconclusive(
+                        subject + " could not be read: " + e.getClass().getName()));
+                throw e;
               }
             });
     return result;
