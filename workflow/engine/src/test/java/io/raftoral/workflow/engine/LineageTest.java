@@ -150,6 +150,21 @@ class LineageTest {
     assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
   }
 
+  @Test
+  void aRedeliveryIsNotAppliedAfterAnotherRunHasUsedItsRequestId() {
+    for (String message : List.of("a", "b")) {
+      send(start("", message));
+      send(signal("1", message));
+      pause();
+      assertThat(finish()).isEqualTo(message + message);
+    }
+    send(start("", "c"));
+    var redelivery = propose(signal("1", "a"));
+    send(signal("1", "c"));
+    assertThat(finish()).isEqualTo("cc");
+    assertRefused(redelivery, RefusedException.Code.ID_IN_USE);
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {32, 33})
   void aRequestIdIsRememberedThrough32Reuses(int reuses) {

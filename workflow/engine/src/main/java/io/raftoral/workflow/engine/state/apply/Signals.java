@@ -100,11 +100,18 @@ public final class Signals {
    */
   private boolean isRequestIdTaken(RunInfo info, String requestId, int fingerprint) {
     RequestState earlier = writer.request(info, requestId);
-    boolean isFreedByReuse =
-        LineageReader.isBeforeReuse(earlier.run(), info)
-            && RequestFingerprint.differ(earlier.fingerprint(), fingerprint)
-            && writer.request(info.slot(), info.run(), requestId) == null;
-    return earlier.known() && !isFreedByReuse;
+    if (!LineageReader.isBeforeReuse(earlier.run(), info)) {
+      return earlier.known();
+    }
+    // Before format 8, this run holds the record itself, so the ID is always taken.
+    for (long run : Lineage.requestWindow(info)) {
+      RecordCodec.RequestRecord stored = writer.request(info.slot(), run, requestId);
+      if (stored != null
+          && (run == info.run() || !RequestFingerprint.differ(stored.fingerprint(), fingerprint))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Classifies a request with a known ID as a retry or as a reuse of the ID. */
