@@ -1,6 +1,7 @@
 package io.raftoral.workflow.payload;
 
 import io.raftoral.workflow.base.ApplicationFrames;
+import java.lang.reflect.Field;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -97,13 +98,28 @@ public record BeanProperties(
   /** Returns the constants of each enum that such values may have as set elements or map keys. */
   public static Map<String, List<String>> enumKeysIn(Collection<Type> roots) {
     Map<String, List<String>> enums = new TreeMap<>();
-    for (JavaType type : typesIn(roots)) {
-      JavaType key = type.isTypeOrSubTypeOf(Set.class) ? type.getContentType() : type.getKeyType();
-      if (key != null && key.getRawClass().getEnumConstants() instanceof Enum<?>[] constants) {
-        enums.put(nameOf(key.getRawClass()), Stream.of(constants).map(Enum::name).toList());
+    for (Type root : new LinkedHashSet<>(roots)) {
+      try {
+        for (JavaType type : typesIn(List.of(root))) {
+          JavaType key =
+              type.isTypeOrSubTypeOf(Set.class) ? type.getContentType() : type.getKeyType();
+          if (key != null && key.getRawClass().isEnum()) {
+            enums.put(nameOf(key.getRawClass()), constantsOf(key.getRawClass()));
+          }
+        }
+      } catch (IllegalArgumentException | TypeNotPresentException | LinkageError unreadable) {
+        // The code may never read this type, for example if it needs an optional library.
       }
     }
     return enums;
+  }
+
+  /** Reads the fields, because an enum's initializer may need an application that has started. */
+  private static List<String> constantsOf(Class<?> type) {
+    return Stream.of(type.getDeclaredFields())
+        .filter(Field::isEnumConstant)
+        .map(Field::getName)
+        .toList();
   }
 
   private static Set<JavaType> typesIn(Collection<Type> roots) {

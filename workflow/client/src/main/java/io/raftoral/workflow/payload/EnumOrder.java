@@ -54,10 +54,14 @@ final class EnumOrder extends ValueDeserializerModifier {
         : new Sorting(
             usual,
             Comparator.comparingInt(
-                each ->
-                    key.getRawClass().isInstance(each)
-                        ? names.indexOf(((Enum<?>) each).name())
-                        : -1));
+                each -> key.getRawClass().isInstance(each) ? rank(names, (Enum<?>) each) : -1));
+  }
+
+  /** Constants stay distinct even if an obfuscator has renamed their fields. */
+  @SuppressWarnings("EnumOrdinal") // the declared order is the fallback
+  private static int rank(List<String> names, Enum<?> constant) {
+    int index = names.indexOf(constant.name());
+    return index >= 0 ? index : names.size() + constant.ordinal();
   }
 
   private static final class Sorting extends DelegatingDeserializer {

@@ -7,8 +7,8 @@ import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.classfile.ClassFile;
-import java.lang.classfile.ClassTransform;
-import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.reflect.AccessFlag;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;
@@ -157,20 +157,16 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
             .invoke(null, shipped);
   }
 
+  /** Renames the entries of an enum's constant pool, which its fields and strings share. */
   private static byte[] renamed(byte[] classFile, String constants) {
-    return ClassFile.of()
-        .transformClass(
-            ClassFile.of().parse(classFile),
-            ClassTransform.transformingMethodBodies(
-                method -> method.methodName().equalsString("<clinit>"),
-                (code, element) -> {
-                  if (element instanceof ConstantInstruction load
-                      && load.constantValue() instanceof String name
-                      && name.matches("[A-E]")) {
-                    code.ldc(String.valueOf(constants.charAt(name.charAt(0) - 'A')));
-                  } else {
-                    code.with(element);
-                  }
-                }));
+    if (!ClassFile.of().parse(classFile).flags().has(AccessFlag.ENUM)) {
+      return classFile;
+    }
+    String original = new String(classFile, StandardCharsets.ISO_8859_1);
+    for (int i = 0; i < constants.length(); i++) {
+      // An entry has a tag, a length of two bytes, and its text.
+      classFile[original.indexOf("\1\0\1" + (char) ('A' + i)) + 3] = (byte) constants.charAt(i);
+    }
+    return classFile;
   }
 }

@@ -124,6 +124,21 @@ class ReorderedEnumsTest {
         .doesNotContain("enums");
   }
 
+  enum Configured {
+    FIRST,
+    SECOND;
+
+    static final String URL = Objects.requireNonNull(System.getProperty("not.configured.yet"));
+  }
+
+  record Choice(Set<Configured> all) {}
+
+  @Test
+  void aNodeStartsWithoutInitializingEnums() {
+    assertThat(schemaOf(WorkflowType.of("w", 1, Choice.class, String.class, (_, _) -> "")))
+        .contains("[\"FIRST\",\"SECOND\"]");
+  }
+
   private static String schemaOf(WorkflowType<?, ?> type) {
     TestCluster nodes = new DeployedCluster(OwnersMode.LEADER, type).three;
     nodes.engine(1).makeDurable();
