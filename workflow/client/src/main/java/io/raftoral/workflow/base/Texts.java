@@ -10,7 +10,14 @@ public final class Texts {
 
   private static final Pattern QUOTED = Pattern.compile("^([\"'])(.*)\\1$", Pattern.DOTALL);
 
+  private static final Pattern JDBC_URL = Pattern.compile("(jdbc:[\\w-]+:)\\S+");
+
   private Texts() {}
+
+  /** Shortens each JDBC URL in a driver's message to its scheme, since it may hold a password. */
+  public static String withoutJdbcUrls(String message) {
+    return JDBC_URL.matcher(message).replaceAll("$1…");
+  }
 
   /**
    * Splits a user-supplied list at commas, semicolons and whitespace. Ignores spaces around equals

@@ -4,6 +4,7 @@ import io.raftoral.proto.log.Workers;
 import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.export.JdbcExporter;
 import io.raftoral.workflow.wire.Answer;
@@ -106,7 +107,7 @@ final class ExportReads {
         } catch (SQLException | IOException failed) {
           // The exporter may create its table only with the first run.
           if (!(failed instanceof SQLException sql && UNDEFINED_TABLE.equals(sql.getSQLState()))) {
-            answer = unavailable(String.valueOf(failed.getMessage()));
+            answer = unavailable(Texts.withoutJdbcUrls(String.valueOf(failed.getMessage())));
           }
         }
       }

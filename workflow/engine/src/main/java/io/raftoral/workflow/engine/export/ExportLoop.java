@@ -222,7 +222,7 @@ final class ExportLoop {
               + " cannot export "
               + (firstOfBatch == null ? "its next run" : firstOfBatch)
               + ": "
-              + Texts.start(failed.toString(), MAX_ERROR_CHARS)
+              + Texts.start(Texts.withoutJdbcUrls(failed.toString()), MAX_ERROR_CHARS)
               + ". Finished runs are kept until you repair the destination, skip the run (raftoral cluster skip-export) or detach the exporter (raftoral cluster detach-exporter)";
       if (!reported) {
         LOG.error("{}", failure, failed);
