@@ -3,6 +3,7 @@ package io.raftoral.simulation.cluster;
 import io.raftoral.simulation.linearizability.Model;
 import io.raftoral.workflow.IdReuse;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * ClientHistory#type}. A run processes its messages at any time after they are acknowledged, so the
  * checker's state is the set of all states that explain the responses so far.
  *
- * <p>A request ID must be recognized within the documented window, and may be outside it.
+ * <p>A request ID must be recognized within the documented window, and may be outside it. After an
+ * ID reuse, it must be free for a different message, unless the latest run has taken it over.
  */
 final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Call, String> {
   static final String OK = "ok";
@@ -99,12 +101,35 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     }
   }
 
-  private record Receipt(Call call, int run, boolean recent) {}
+  /** The last run that stores a request ID, and whether its successor would take the ID over. */
+  private record Holder(int run, boolean recent) {
+    Holder passedTo(int successor) {
+      return recent ? new Holder(successor, true) : this;
+    }
+
+    Holder aged() {
+      return new Holder(run, false);
+    }
+  }
+
+  /** The holders differ if a later run may have received the message again, which renews its ID. */
+  private record Receipt(Call call, int run, Holder certain, Holder possible) {
+    Receipt passedTo(int successor, boolean mayBeRenewed) {
+      Holder renewed = mayBeRenewed ? new Holder(successor, true) : possible.passedTo(successor);
+      return new Receipt(call, run, certain.passedTo(successor), renewed);
+    }
+
+    Receipt aged() {
+      return new Receipt(call, run, certain.aged(), possible.aged());
+    }
+  }
 
   /** Modified only between {@link #copy} and its first comparison. */
   static final class State {
     private final List<Run> runs = new ArrayList<>();
-    private final Map<String, Receipt> receipts = new TreeMap<>();
+
+    /** Sorted by request ID, and then newest first. */
+    private final List<Receipt> receipts = new ArrayList<>();
 
     /** The runs whose request IDs were known at a restart or at a reuse of the workflow ID. */
     private final Set<Integer> remembered = new TreeSet<>();
@@ -114,7 +139,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     private State copy() {
       State copy = new State();
       runs.forEach(run -> copy.runs.add(run.copy()));
-      copy.receipts.putAll(receipts);
+      copy.receipts.addAll(receipts);
       copy.remembered.addAll(remembered);
       return copy;
     }
@@ -148,12 +173,25 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       run.input = input;
       run.messages = messages;
       runs.add(run);
+      receipts.replaceAll(
+          each ->
+              each.passedTo(
+                  last(),
+                  each.run >= first
+                      && (each.call instanceof Update || messages.contains(messageOf(each.call)))));
       return run;
+    }
+
+    private boolean mustRecognize(Receipt receipt) {
+      return window().stream()
+          .anyMatch(i -> receipt.run <= i && i <= receipt.certain.run && !runs.get(i).deleted);
     }
 
     private void accept(String requestId, Call call, String message) {
       if (!requestId.isEmpty()) {
-        receipts.put(requestId, new Receipt(call, last(), true));
+        Holder holder = new Holder(last(), true);
+        receipts.addFirst(new Receipt(call, last(), holder, holder));
+        receipts.sort(Comparator.comparing(each -> requestIdOf(each.call)));
       }
       if (!message.isEmpty()) {
         runs.getLast().messages = new ArrayList<>(runs.getLast().messages);
@@ -191,7 +229,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     @Override
     public String toString() {
       if (text == null) {
-        text = "\n      " + runs + remembered + receipts.values();
+        text = "\n      " + runs + remembered + receipts;
       }
       return text;
     }
@@ -278,25 +316,36 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
   private static Set<State> successors(Set<State> states, Call call, @Nullable String response) {
     Set<State> next = new HashSet<>();
     for (State state : states) {
-      Receipt receipt = state.receipts.get(requestIdOf(call));
-      if (receipt != null) {
-        new Step(state, response, next).repeat(call, receipt);
-      }
-      if (receipt == null
-          || !receipt.recent
-              && (state.runs.get(receipt.run).deleted
-                  || !state.window().contains(receipt.run)
-                  || isFreedByReuse(state, call, receipt))) {
+      List<Receipt> receipts =
+          state.receipts.stream()
+              .filter(each -> requestIdOf(each.call).equals(requestIdOf(call)))
+              .toList();
+      List<Receipt> obstacles =
+          receipts.stream()
+              .filter(each -> !isFreedByReuse(state, call, each, each.certain))
+              .toList();
+      if (obstacles.stream().noneMatch(state::mustRecognize)) {
         new Step(state, response, next).execute(call);
+      }
+      if (receipts.stream().allMatch(each -> isFreedByReuse(state, call, each, each.possible))) {
+        continue;
+      }
+      // The newest request that is still known decides the response.
+      for (Receipt receipt : receipts) {
+        new Step(state, response, next).repeat(call, receipt);
+        if (state.mustRecognize(receipt)) {
+          break;
+        }
       }
     }
     return next;
   }
 
-  private static boolean isFreedByReuse(State state, Call call, Receipt receipt) {
+  private static boolean isFreedByReuse(State state, Call call, Receipt receipt, Holder holder) {
     return (call instanceof Signal || call instanceof Update || call instanceof Stop)
         && !call.equals(receipt.call)
-        && receipt.run < state.runs.getLast().first;
+        && receipt.run < state.runs.getLast().first
+        && holder.run < state.last();
   }
 
   static String requestIdOf(Call call) {
@@ -418,7 +467,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
           allow(index < 0 || state.delete(index) ? OK : "BAD_REQUEST");
         }
         case Pause pause -> {
-          state.receipts.replaceAll((_, each) -> new Receipt(each.call, each.run, false));
+          state.receipts.replaceAll(Receipt::aged);
           for (int i = state.last(); i >= 0 && pause.exceedsRetention; i--) {
             state.runs.get(i).overdue = !state.delete(i) && !state.runs.get(i).isOpen();
           }

@@ -1,9 +1,19 @@
 package io.raftoral.simulation.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftoral.simulation.cluster.ClientHistory.Action;
 import io.raftoral.simulation.cluster.ClientHistory.Kind;
 import io.raftoral.simulation.cluster.ClientModel.Await;
 import io.raftoral.simulation.cluster.ClientModel.Call;
+import io.raftoral.simulation.cluster.ClientModel.Pause;
+import io.raftoral.simulation.cluster.ClientModel.Restart;
+import io.raftoral.simulation.cluster.ClientModel.Signal;
+import io.raftoral.simulation.cluster.ClientModel.Start;
+import io.raftoral.simulation.cluster.ClientModel.State;
+import io.raftoral.simulation.cluster.ClientModel.Stop;
+import io.raftoral.simulation.cluster.ClientModel.Update;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.client.Deadline;
@@ -16,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +35,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -34,6 +46,8 @@ import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Concurrent and repeated calls to one workflow ID are linearizable. {@code -Dhistories} sets the
@@ -136,6 +150,53 @@ class ClientModelTest {
     }
   }
 
+  /** Random histories rarely get this far. The model must allow only these last responses. */
+  @ParameterizedTest
+  @CsvSource({
+    "start +a pause end start +b, ok",
+    "start +a pause end start cancel, ok",
+    "start +a pause end start update, xu",
+    "start +a pause end start +a end await, COMPLETED x",
+    "start +a end start pause +b, ID_IN_USE",
+    "start +a end start pause end start +b, ok",
+    "start +a pause restart +b, ID_IN_USE",
+    "start +a pause restart end start +b, ok|ID_IN_USE",
+    "start +a pause end start +b pause end start +a, ID_IN_USE",
+    "start +a pause end start +b pause end start +b +c end await, COMPLETED x+c"
+  })
+  void anIdReuseFreesOldRequestIdsForDifferentRequests(String script, String allowed) {
+    List<Call> calls = new ArrayList<>();
+    for (String word : script.split(" ", -1)) {
+      calls.add(callFor(word, "r" + calls.size()));
+    }
+    ClientModel model = new ClientModel(List.of(), List.of());
+    Set<State> states = model.initial();
+    for (int i = 0; i < calls.size() - 1; i++) {
+      Call call = calls.get(i);
+      states =
+          model.step(states, call, call instanceof Start ? "run " + (i + 1) : "ok").orElseThrow();
+    }
+    Set<State> before = states;
+
+    assertThat(Stream.of("ok", "ID_IN_USE", "xu", "COMPLETED x", "COMPLETED x+a", "COMPLETED x+c"))
+        .filteredOn(response -> model.step(before, calls.getLast(), response).isPresent())
+        .containsExactly(allowed.split("\\|"));
+    new Simulation(1).runInOrder(calls);
+  }
+
+  private static Call callFor(String word, String unusedId) {
+    return switch (word) {
+      case "start" -> new Start(unusedId, IdReuse.IF_ENDED, "x", "");
+      case "end" -> new Signal(unusedId, "end");
+      case "restart" -> new Restart(unusedId, 0);
+      case "pause" -> new Pause(false);
+      case "await" -> new Await(0);
+      case "cancel" -> new Stop("shared", false);
+      case "update" -> new Update("shared", "u");
+      default -> new Signal("shared", word);
+    };
+  }
+
   private static final class Simulation {
     private final ClientHistory.Tokens tokens = new ClientHistory.Tokens();
     private final ClientHistory history = new ClientHistory("w", tokens);
@@ -172,6 +233,21 @@ class ClientModelTest {
       history.finishAndCheck(cluster.client);
     }
 
+    void runInOrder(List<Call> calls) {
+      cluster.requestTimeoutMs = 60_000;
+      for (Call call : calls) {
+        if (call instanceof Pause pause) {
+          pause(pause.exceedsRetention());
+        } else {
+          history
+              .invoke(0, call)
+              .accept(history.perform(cluster.client, call, Duration.ofMinutes(1)));
+          cluster.run(200);
+        }
+      }
+      history.finishAndCheck(cluster.client);
+    }
+
     private void pause(boolean expires) {
       cluster.run(200);
       cluster.skip(expires ? RETENTION.multipliedBy(2) : Duration.ofMinutes(15));
@@ -179,7 +255,7 @@ class ClientModelTest {
         // A run that was kept for a later one is deleted in a second pass.
         cluster.skip(RETENTION);
       }
-      history.invoke(0, new ClientModel.Pause(expires)).accept(ClientModel.OK);
+      history.invoke(0, new Pause(expires)).accept(ClientModel.OK);
     }
 
     private void isolate(int node) {
