@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Callers learn why an export fails, but not the database's credentials. */
 @Tag("long")
 class ExportErrorsTest {
-  private static final String URL = "jdbc:absent://127.0.0.1/runs?password=hunter2";
+  private static final String URL = "jdbc:absent://127.0.0.1/runs; password=hunter2";
 
   @Test
   void aMissingDriverIsReportedWithoutItsUrl(@TempDir Path data) {

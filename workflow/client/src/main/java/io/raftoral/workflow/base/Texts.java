@@ -10,11 +10,11 @@ public final class Texts {
 
   private static final Pattern QUOTED = Pattern.compile("^([\"'])(.*)\\1$", Pattern.DOTALL);
 
-  private static final Pattern JDBC_URL = Pattern.compile("(jdbc:[\\w-]+:)\\S+");
+  private static final Pattern JDBC_URL = Pattern.compile("(jdbc:[\\w-]+:).+");
 
   private Texts() {}
 
-  /** Shortens each JDBC URL in a driver's message to its scheme, since it may hold a password. */
+  /** Cuts each line after the scheme of a JDBC URL, which may contain spaces and a password. */
   public static String withoutJdbcUrls(String message) {
     return JDBC_URL.matcher(message).replaceAll("$1…");
   }
