@@ -95,7 +95,10 @@ final class BatchRoutes {
             // Released programs may pass onlyIfSafe with a retry, which ignores it.
             action == BatchAction.RETRY_STEP ? start.skipWarned() : start.onlyIfSafe(),
             start.step());
-    String command = command(task, start, task.command());
+    boolean skips = action == BatchAction.RETRY_STEP && Boolean.TRUE.equals(start.skipWarned());
+    String command =
+        (skips ? "# Unlike the batch, this command also retries runs that have a warning.\n" : "")
+            + command(task, start, task.command());
     String user = call.caller().user();
     Instant asOf = start.asOf() == null ? Instant.now() : start.asOf();
     if (call.dryRun()) {

@@ -655,7 +655,7 @@ paths:
       description: |
         Send `dryRun=true` first: `total` is the number of runs, and `asOf` is when they were counted. Send `asOf` back to
         exclude runs that started later. Without it, `CANCEL`, `TERMINATE`, `RESTART` and `FAIL_STEP` refuse an empty string
-        as `type`, `idPrefix`, `text`, `failure` or `parent`. Only the newest run of a workflow ID is affected, and the action is rejected if another run
+        as any condition except `release`. Only the newest run of a workflow ID is affected, and the action is rejected if another run
         replaces it in the meantime. A batch has at most 100,000 runs, and two batches can run concurrently.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}

@@ -191,6 +191,8 @@ class StepRoutesTest {
     String body =
         "{\"action\": \"RETRY_STEP\", \"ids\": [\"item\"], \"%s\": true}"
             .formatted(skipWarned ? "skipWarned" : "onlyIfSafe");
+    assertThat(console.post("/batches?dryRun=true", body).json().get("command").asString())
+        .startsWith(skipWarned ? "# Unlike the batch" : "printf");
     String batch = "/batches/" + console.post("/batches", body).json().get("batch").asString();
     await()
         .atMost(Duration.ofMinutes(1))
