@@ -80,7 +80,7 @@ public final class Registration {
           type.getName()
               + " ignores its inherited handler of \""
               + handler.name()
-              + "\", because its code appears to receive that message itself. If it does not, make "
+              + "\", because its code may receive that message itself. If it does not, make "
               + handler.method().getDeclaringClass().getSimpleName()
               + " public");
     }

@@ -74,7 +74,6 @@ public final class PayloadScanner {
   private final List<Type> types = new ArrayList<>();
   private final Set<String> collections = new TreeSet<>();
   private final List<Type> results = new ArrayList<>();
-  private final Set<String> strings = new HashSet<>();
   private boolean computesNames;
 
   private PayloadScanner(Class<?> root) {
@@ -87,18 +86,14 @@ public final class PayloadScanner {
         code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
-  /**
-   * Whether a class's code receives a message by its constant name, or contains that constant and
-   * receives a computed name.
-   */
+  /** Whether a class's code receives a message by its constant name, or any by a computed name. */
   public static boolean mayReceive(Class<?> type, String message) {
     PayloadScanner scan = new PayloadScanner(type);
     // One visit skips superclasses that are workflows themselves, or belong to a library.
     for (Class<?> each = type; each != null && each != Object.class; each = each.getSuperclass()) {
       MarkerScanner.visitCode(each, scan::scanMethod);
     }
-    return scan.messages.containsKey(message)
-        || scan.computesNames && scan.strings.contains(message);
+    return scan.messages.containsKey(message) || scan.computesNames;
   }
 
   private void scanMethod(String owner, List<Instruction> instructions) {
@@ -132,9 +127,6 @@ public final class PayloadScanner {
       }
       previous =
           instruction instanceof ConstantInstruction constant ? constant.constantValue() : null;
-      if (previous instanceof String constant) {
-        strings.add(constant);
-      }
     }
   }
 

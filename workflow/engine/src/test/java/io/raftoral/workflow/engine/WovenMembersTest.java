@@ -250,9 +250,16 @@ class WovenMembersTest {
   }
 
   @DistributedWorkflow(edition = 2)
+  public static class ComputedName extends Collecting {
+    public String begin(String id) {
+      return id + run(Mailbox.next(id + "dd"));
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
   public static class OtherName extends Collecting {
     public String begin(String id) {
-      return id + run(Mailbox.next("other"));
+      return id + run(List.of(Workflow.receive("other", Receipt[].class)));
     }
   }
 
@@ -272,7 +279,8 @@ class WovenMembersTest {
         OwnReceive.class,
         ParsedTimeout.class,
         ReceiveInHelper.class,
-        NameAsArgument.class
+        NameAsArgument.class,
+        ComputedName.class
       })
   void codeThatTakesAMessageItselfDoesNotInheritItsHandler(Class<?> type) {
     var cluster = start(type, "'a'");
