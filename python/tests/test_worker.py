@@ -14,7 +14,7 @@ from raftoral import Rejected, Task, TaskError, Unavailable, Worker
 from raftoral._consoles import Consoles
 from scripted_console import PATIENCE, ScriptedConsole, problem
 
-logging.disable()
+logging.getLogger("raftoral.worker").disabled = True
 
 
 class WorkerTest(unittest.TestCase):
