@@ -143,6 +143,8 @@ class StateStoreFaultsTest {
     String small = System.getProperty("raftoral.storage.smallDisk");
     assumeTrue(small != null, "no small disk was given");
     Path directory = Files.createTempDirectory(Path.of(small), "full").resolve("state");
+    // The file that an operator removes before the restart.
+    Path ballast = Files.write(directory.resolveSibling("ballast"), new byte[1 << 20]);
     long bufferBytes = 256 << 10;
     RocksStateStore store = RocksStateStore.open(directory, bufferBytes);
     Random random = new Random(1);
@@ -161,8 +163,7 @@ class StateStoreFaultsTest {
             StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.FULL))
         .hasMessageContaining("df -i");
     store.abandon();
-    Path ballast = Path.of(small).resolve("ballast");
-    Files.deleteIfExists(ballast);
+    Files.delete(ballast);
     RocksStateStore again = RocksStateStore.open(directory, bufferBytes);
     List<String> keys = new ArrayList<>();
     again.scan(new byte[0], new byte[] {'z'}, (key, value) -> keys.add(new String(key, UTF_8)));
