@@ -53,13 +53,13 @@ public final class CodeAnalysis {
   private final Map<String, Set<Target>> replayedState;
 
   private CodeAnalysis(StateTrace trace) {
-    this(trace, trace);
+    this(trace, trace, null);
   }
 
   /** Only {@code pinned} decides how runs execute, so that {@code trace} can be improved. */
-  private CodeAnalysis(StateTrace pinned, StateTrace trace) {
+  private CodeAnalysis(StateTrace pinned, StateTrace trace, @Nullable String otherThreadsReason) {
     StateRules rules = new StateRules(pinned);
-    threadsReason = rules.threadsReason();
+    threadsReason = otherThreadsReason != null ? otherThreadsReason : rules.threadsReason();
     initialization = Initialization.of(pinned, rules);
     constructorNeedsRun = trace.constructorNeedsRun;
     annotated = !trace.workflow.isEmpty();
@@ -145,7 +145,7 @@ public final class CodeAnalysis {
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
     return new CodeAnalysis(
         StateTrace.ofClass(index, workflow, isApplication, false),
-        StateTrace.forQueries(index, workflow, isApplication));
+        StateTrace.forQueries(index, workflow, isApplication), null);
   }
 
   /** Analyzes code of the plain API from its class file. */
@@ -163,12 +163,28 @@ public final class CodeAnalysis {
         Predicate<String> application = Application.loadedWith(code, name);
         return !code.isHidden() && ShapeReader.isWorkflow(model)
             ? of(index, model, application)
-            : of(index, PlainCode.of(index, model, code, true), application);
+            : ofLoaded(index, model, code, application);
       }
     } catch (RuntimeException failed) {
       return new CodeAnalysis(StateTrace.unknown(index, name, failed));
     }
     return new CodeAnalysis(StateTrace.unknown(index, name, null));
+  }
+
+  /**
+   * Under an agent that shifts bytecode indexes, 0.7.0 chose one scheduler for all lambdas of a
+   * class. Code can depend on having been given threads, so it keeps them.
+   */
+  private static CodeAnalysis ofLoaded(
+      ClassIndex index, ClassModel host, Class<?> code, Predicate<String> isApplication) {
+    List<PlainCode> byLine = PlainCode.of(index, host, code, true);
+    List<PlainCode> byIndex = PlainCode.of(index, host, code, false);
+    String reason =
+        byIndex.equals(byLine)
+            ? null
+            : new StateRules(StateTrace.ofPlain(index, byIndex, isApplication, false)).threadsReason();
+    StateTrace trace = StateTrace.ofPlain(index, byLine, isApplication, false);
+    return new CodeAnalysis(trace, trace, reason);
   }
 
   /**

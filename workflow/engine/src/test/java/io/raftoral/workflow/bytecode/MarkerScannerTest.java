@@ -1,5 +1,6 @@
 package io.raftoral.workflow.bytecode;
 
+import io.raftoral.workflow.analysis.CodeAnalysis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Workflow;
@@ -77,7 +78,7 @@ class MarkerScannerTest {
   @Test
   void lambdasAreIdentifiedAfterAnAgentHasInsertedCode() throws Exception {
     for (int shift = 0; shift < 32; shift++) {
-      var types = (List<?>) instrumentedLambdas(shift).get();
+      var types = (List<?>) instrumented(TwoLambdas.class, shift).get();
       assertThat(types)
           .as("%d inserted bytes", shift)
           .map(type -> MarkerScanner.markers(((WorkflowType<?, ?>) type).code()).toString())
@@ -85,9 +86,35 @@ class MarkerScannerTest {
     }
   }
 
-  private static Supplier<?> instrumentedLambdas(int shift) throws Exception {
-    ClassLoader parent = TwoLambdas.class.getClassLoader();
-    String name = TwoLambdas.class.getName();
+  public static class OneNeedsThreads implements Supplier<List<WorkflowType<?, ?>>> {
+    @Override
+    public List<WorkflowType<?, ?>> get() {
+      return List.of(
+          WorkflowType.of("a", 1, String.class, Object.class, (run, _) -> fork(run)),
+          WorkflowType.of("b", 1, String.class, Object.class, (_, input) -> input));
+    }
+
+    private static Object fork(WorkflowContext run) {
+      synchronized (OneNeedsThreads.class) {
+        return run.all(List.<Callable<Integer>>of(() -> 1, () -> 2));
+      }
+    }
+  }
+
+  /** Edition 1 code can depend on the scheduler that 0.7.0 chose for it. */
+  @Test
+  void underAnAgentAllLambdasOfAClassKeepThreadsIfOneNeedsThem() throws Exception {
+    for (int shift = 0; shift < 32; shift++) {
+      assertThat((List<?>) instrumented(OneNeedsThreads.class, shift).get())
+          .as("%d inserted bytes", shift)
+          .map(type -> CodeAnalysis.of((WorkflowType<?, ?>) type).threadsReason() != null)
+          .containsExactly(true, shift > 0);
+    }
+  }
+
+  private static Supplier<?> instrumented(Class<?> host, int shift) throws Exception {
+    ClassLoader parent = host.getClassLoader();
+    String name = host.getName();
     CodeTransform insertion =
         new CodeTransform() {
           @Override
