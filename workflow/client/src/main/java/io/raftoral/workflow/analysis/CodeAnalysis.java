@@ -145,7 +145,8 @@ public final class CodeAnalysis {
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
     return new CodeAnalysis(
         StateTrace.ofClass(index, workflow, isApplication, false),
-        StateTrace.forQueries(index, workflow, isApplication), null);
+        StateTrace.forQueries(index, workflow, isApplication),
+        null);
   }
 
   /** Analyzes code of the plain API from its class file. */
@@ -182,7 +183,8 @@ public final class CodeAnalysis {
     String reason =
         byIndex.equals(byLine)
             ? null
-            : new StateRules(StateTrace.ofPlain(index, byIndex, isApplication, false)).threadsReason();
+            : new StateRules(StateTrace.ofPlain(index, byIndex, isApplication, false))
+                .threadsReason();
     StateTrace trace = StateTrace.ofPlain(index, byLine, isApplication, false);
     return new CodeAnalysis(trace, trace, reason);
   }

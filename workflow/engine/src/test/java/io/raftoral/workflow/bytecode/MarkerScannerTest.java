@@ -1,12 +1,12 @@
 package io.raftoral.workflow.bytecode;
 
-import io.raftoral.workflow.analysis.CodeAnalysis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Build;

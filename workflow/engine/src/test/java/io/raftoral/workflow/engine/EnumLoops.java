@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
@@ -60,6 +61,7 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
 
   /** A bean, so that writing it also checks it for lost state. */
   public static class Order {
+    public boolean continues;
     public Set<Zone> zones = Set.of();
     public Set<Zone> none = Set.of();
     public Map<Rate, Integer> rates = Map.of();
@@ -82,6 +84,11 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
   /** The workflow ID names the source of the constants. */
   @Override
   public String run(WorkflowContext context, Order order) {
+    if (order.continues) {
+      context.receive("continue", String.class);
+      order.continues = false;
+      return context.continueAsNew(order, ContinueOptions.DEFAULT.withChildren());
+    }
     String id = context.workflowId();
     Set<? extends Enum<?>> constants =
         switch (id) {

@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A run's decoded sets and maps keep the enum order that was deployed when it started. */
@@ -91,15 +92,30 @@ class ReorderedEnumsTest {
     assertFinishes(cluster, "signal", "ABECD");
   }
 
-  @Test
-  void aRestartKeepsTheOrderOfItsSource() throws Exception {
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, build("ABCDE"));
-    cluster.start("input", INPUT);
-    cluster.deploy(build("EDCBA"));
-    for (String request : List.of("once", "twice")) {
-      cluster.execute(
-          new Request.Restart("input", 2, 0, request, Request.Command.ANY_RUN, "", true));
+  @ParameterizedTest
+  @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  void aRestartKeepsTheOrderOfItsSource(boolean hasContinued, boolean deletesSources)
+      throws Exception {
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, build("CADEB"));
+    if (hasContinued) {
+      cluster.start("input", "{'continues':true," + INPUT.substring(1));
     }
+    cluster.deploy(build("ABCDE"));
+    if (hasContinued) {
+      cluster.signal("input", "continue", "''");
+    } else {
+      cluster.start("input", INPUT);
+    }
+    for (String order : List.of("EDCBA", "DEBAC")) {
+      cluster.deploy(build(order));
+      long source = cluster.describe("input").summary().run();
+      cluster.execute(new Request.Restart("input", 2, 0, order, source, "", true));
+      // The first run is retained, because its number identifies the children.
+      if (deletesSources && (hasContinued || !order.equals("EDCBA"))) {
+        cluster.execute(new Request.Delete("input", source, cluster.nextRequestId()));
+      }
+    }
+    cluster.deploy(build("BECDA"));
 
     assertFinishes(cluster, "input", "ABCDE");
   }

@@ -1,8 +1,8 @@
 package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.workflow.engine.cluster.SchemaChanges.Period;
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueWarnings;
 import io.raftoral.workflow.wire.RunFeature;
@@ -59,15 +59,12 @@ final class EnumHistory {
     return order;
   }
 
-  Payloads payloads(StateReader reader, RunInfo run) {
+  Payloads payloads(RunInfo run) {
     if (isUnchanged) {
       return run.payloads();
     }
-    RunInfo first = SchemaChanges.beforeRestarts(reader, run);
-    // The family still names a source that has been deleted.
-    long number = first.lineage().isRestart() ? first.family() : first.run();
     Map<String, List<String>> orders =
-        Objects.requireNonNull(reordered.floorEntry(number)).getValue();
+        Objects.requireNonNull(reordered.floorEntry(Lineage.originalOf(run))).getValue();
     if (orders.isEmpty()) {
       return run.payloads();
     }

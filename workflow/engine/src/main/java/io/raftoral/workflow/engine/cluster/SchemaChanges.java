@@ -88,9 +88,9 @@ public final class SchemaChanges {
     retiredMessages.removeIf(local::accepts);
   }
 
-  /** Returns the codec that decodes values for a run's code. May read the store. */
-  public Payloads payloads(StateReader reader, RunInfo run) {
-    return enums.payloads(reader, run);
+  /** Returns the codec that decodes values for a run's code. */
+  public Payloads payloads(RunInfo run) {
+    return enums.payloads(run);
   }
 
   /** Whether the cluster has recorded any schema of the type. */
@@ -317,7 +317,7 @@ public final class SchemaChanges {
   }
 
   /** Follows a run's restarts back to the earliest source that is still stored. */
-  static RunInfo beforeRestarts(StateReader reader, RunInfo run) {
+  private static RunInfo beforeRestarts(StateReader reader, RunInfo run) {
     RunInfo first = run;
     while (first.lineage().isRestart()) {
       RunInfo source = reader.lineages().previous(first);

@@ -85,7 +85,7 @@ abstract class RunEnvironment {
     Payloads found = decoder;
     if (found == null) {
       SchemaChanges changes = services.capabilities().deployments().schemas().changes(info);
-      decoder = found = changes.payloads(services.reader(), info);
+      decoder = found = changes.payloads(info);
     }
     return found;
   }

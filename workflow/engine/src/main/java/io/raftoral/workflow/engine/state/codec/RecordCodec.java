@@ -179,6 +179,7 @@ public final class RecordCodec {
         .setDelayMs(origin.delayMs())
         .setFamily(info.lineage().family())
         .setFirstRun(info.lineage().first())
+        .setOriginalRun(info.lineage().original())
         .addAllRememberedRuns(info.lineage().remembered())
         .addAllInheritedKeys(origin.inheritedKeys())
         .addAllCounts(counts(origin.counts()));
@@ -228,6 +229,7 @@ public final class RecordCodec {
                 info.getRestartOf(),
                 info.getFamily(),
                 info.getFirstRun(),
+                info.getOriginalRun(),
                 info.getRememberedRunsList()),
             info.getSchedule(),
             info.hasStartInput() ? info.getStartInput().toByteArray() : null,

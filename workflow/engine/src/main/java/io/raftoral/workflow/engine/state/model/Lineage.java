@@ -16,19 +16,20 @@ import java.util.List;
  * @param family the earlier run whose children this run has inherited, and under whose number its
  *     own are stored
  * @param first the earlier run that began the lineage; unknown if it was extended before format 8
+ * @param original the run that this one repeats, through one or more restarts; since format 8
  * @param remembered the runs whose request IDs were known at a restart or an ID reuse, newest first
  */
 public record Lineage(
-    long previous, long restartOf, long family, long first, List<Long> remembered) {
+    long previous, long restartOf, long family, long first, long original, List<Long> remembered) {
   /** The lineage of a run whose workflow ID was free. */
-  public static final Lineage NONE = new Lineage(NO_RUN, NO_RUN, NO_RUN, NO_RUN, List.of());
+  public static final Lineage NONE = new Lineage(NO_RUN, NO_RUN, NO_RUN, NO_RUN, NO_RUN, List.of());
 
   /** Each remembered run costs a new request one read. Must be the same on every node. */
   private static final int MAX_REMEMBERED = 32;
 
   /** Returns the lineage of a run that reuses the ID of {@code replaced}. */
   public static Lineage reusing(RunInfo replaced, int format) {
-    return new Lineage(NO_RUN, NO_RUN, NO_RUN, NO_RUN, rememberedAfter(replaced, format));
+    return new Lineage(NO_RUN, NO_RUN, NO_RUN, NO_RUN, NO_RUN, rememberedAfter(replaced, format));
   }
 
   /** Returns the lineage of the run as which {@code run} continues. */
@@ -38,6 +39,7 @@ public record Lineage(
         run.lineage().restartOf,
         withChildren ? run.family() : NO_RUN,
         firstAfter(run, format),
+        NO_RUN,
         run.lineage().remembered);
   }
 
@@ -48,7 +50,13 @@ public record Lineage(
         source.run(),
         FormatFeature.RUN_CHAINS.isIn(format) ? source.family() : NO_RUN,
         firstAfter(source, format),
+        FormatFeature.LINEAGES.isIn(format) ? originalOf(source) : NO_RUN,
         rememberedAfter(source, format));
+  }
+
+  /** Returns the run that {@code run} repeats, even if it is deleted, or else its own number. */
+  public static long originalOf(RunInfo run) {
+    return run.lineage().original == NO_RUN ? run.run() : run.lineage().original;
   }
 
   private static long firstAfter(RunInfo run, int format) {
