@@ -39,6 +39,8 @@ if command -v bash >/dev/null; then
     export JAVA_HOME="$jdk"
   elif [ ! -f "${MAVEN_USER_HOME:-${HOME-}/.m2}/toolchains.xml" ]; then
     exec bash "$(dirname "$0")/.mvn/find-jdk"
+  else
+    bash "$(dirname "$0")/.mvn/find-jdk" || echo "Trying the JDKs in toolchains.xml." >&2
   fi
 fi
 export MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m}"
