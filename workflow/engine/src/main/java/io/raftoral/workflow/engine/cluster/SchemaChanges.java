@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.cluster;
 
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -313,7 +314,7 @@ public final class SchemaChanges {
         : parameterChange(
             DeclaredNames.ENTRY,
             period ->
-                period.version == writer.version() && period.since.firstRun() <= writer.run());
+                period.version == writer.version() && period.since.firstRun() <= Lineage.originalOf(writer));
   }
 
   /** Follows a run's restarts back to the earliest source that is still stored. */
@@ -326,7 +327,7 @@ public final class SchemaChanges {
       }
       first = source;
     }
-    return first;
+    return Objects.requireNonNullElse(reader.info(first.slot(), Lineage.originalOf(first)), first);
   }
 
   private static long inputsKnownSinceMs(Schedule schedule) {

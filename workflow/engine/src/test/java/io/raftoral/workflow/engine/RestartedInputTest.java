@@ -1,0 +1,57 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.ContinueOptions;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.wire.Request;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A restart's input is checked against the parameters for which it was first written. */
+class RestartedInputTest {
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class Transfer {
+    public String run(String from, String to) {
+      return Workflow.receive("continue", Boolean.class)
+          ? Workflow.continueAsNew(List.of(from, to), ContinueOptions.DEFAULT.withChildren())
+          : from + ">" + to;
+    }
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class Swapped {
+    public String run(String to, String from) {
+      Workflow.receive("continue", Boolean.class);
+      return from + ">" + to;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  void swappedParametersBlockARestartUntilTheyAreRestored(boolean hasContinued, boolean deletesSources) {
+    var cluster = new DeployedCluster(OwnersMode.LEADER, DeployedCluster.build(Transfer.class));
+    cluster.start("w", "['a','b']");
+    if (hasContinued) {
+      cluster.signal("w", "continue", "true");
+    }
+    for (int i = 0; i < 2; i++) {
+      cluster.deploy(DeployedCluster.build(Swapped.class));
+      long source = cluster.describe("w").summary().run();
+      cluster.execute(new Request.Restart("w", 0, 0, cluster.nextRequestId(), source, "", true));
+      // The first run is retained, because its number identifies the children.
+      if (deletesSources && (hasContinued || i > 0)) {
+        cluster.execute(new Request.Delete("w", source, cluster.nextRequestId()));
+      }
+    }
+    cluster.deploy(DeployedCluster.build(Swapped.class));
+    cluster.signal("w", "continue", "false");
+    assertThat(cluster.describe("w").result()).isNull();
+    assertThat(cluster.describe("w").problem()).contains("parameters");
+
+    cluster.deploy(DeployedCluster.build(Transfer.class));
+    assertThat(cluster.describe("w").result()).isEqualTo("\"a>b\"");
+  }
+}
