@@ -31,7 +31,8 @@ class RestartedInputTest {
 
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
-  void swappedParametersBlockARestartUntilTheyAreRestored(boolean hasContinued, boolean deletesSources) {
+  void swappedParametersBlockARestartUntilTheyAreRestored(
+      boolean hasContinued, boolean deletesSources) {
     var cluster = new DeployedCluster(OwnersMode.LEADER, DeployedCluster.build(Transfer.class));
     cluster.start("w", "['a','b']");
     if (hasContinued) {

@@ -1,9 +1,9 @@
 package io.raftoral.workflow.engine.cluster;
 
-import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -314,7 +314,8 @@ public final class SchemaChanges {
         : parameterChange(
             DeclaredNames.ENTRY,
             period ->
-                period.version == writer.version() && period.since.firstRun() <= Lineage.originalOf(writer));
+                period.version == writer.version()
+                    && period.since.firstRun() <= Lineage.originalOf(writer));
   }
 
   /** Follows a run's restarts back to the earliest source that is still stored. */
