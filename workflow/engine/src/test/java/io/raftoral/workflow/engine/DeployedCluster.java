@@ -68,10 +68,14 @@ final class DeployedCluster {
 
   /** Restarts one node, which then leads, so that it executes runs under either ownership mode. */
   void deployTo(int node, WorkflowType<?, ?>... types) {
+    deployTo(node, Format.NEWEST, types);
+  }
+
+  void deployTo(int node, int format, WorkflowType<?, ?>... types) {
     three.engine(node).makeDurable();
     three.crash(node);
     three.node(node).registered = List.of(types);
-    three.node(node).format = Format.NEWEST;
+    three.node(node).format = format;
     three.restart(node);
     three.elect(node);
     three.settle();

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A restart's input is checked against the parameters for which it was first written. */
 class RestartedInputTest {
@@ -40,8 +42,7 @@ class RestartedInputTest {
     }
     for (int i = 0; i < 2; i++) {
       cluster.deploy(DeployedCluster.build(Swapped.class));
-      long source = cluster.describe("w").summary().run();
-      cluster.execute(new Request.Restart("w", 0, 0, cluster.nextRequestId(), source, "", true));
+      long source = restart(cluster);
       // The first run is retained, because its number identifies the children.
       if (deletesSources && (hasContinued || i > 0)) {
         cluster.execute(new Request.Delete("w", source, cluster.nextRequestId()));
@@ -54,5 +55,35 @@ class RestartedInputTest {
 
     cluster.deploy(DeployedCluster.build(Transfer.class));
     assertThat(cluster.describe("w").result()).isEqualTo("\"a>b\"");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aRestartFromBeforeTheUpgradeIsNotMistakenForTheWriterOfTheInput(int laterRestarts) {
+    var cluster =
+        new DeployedCluster(
+            OwnersMode.LEADER, Format.SEVENTH, DeployedCluster.build(Transfer.class));
+    cluster.start("w", "['a','b']");
+    for (int node = 1; node <= 3; node++) {
+      cluster.deployTo(node, Format.SEVENTH, DeployedCluster.build(Swapped.class));
+    }
+    restart(cluster);
+
+    cluster.deploy(DeployedCluster.build(Transfer.class));
+    for (int i = 0; i < laterRestarts; i++) {
+      cluster.execute(new Request.Delete("w", restart(cluster), cluster.nextRequestId()));
+    }
+    cluster.deploy(DeployedCluster.build(Transfer.class));
+    cluster.signal("w", "continue", "false");
+
+    assertThat(cluster.problems("w")).isEmpty();
+    assertThat(cluster.describe("w").result()).isEqualTo("\"a>b\"");
+  }
+
+  /** Restarts the current run, and returns its number. */
+  private static long restart(DeployedCluster cluster) {
+    long source = cluster.describe("w").summary().run();
+    cluster.execute(new Request.Restart("w", 0, 0, cluster.nextRequestId(), source, "", true));
+    return source;
   }
 }

@@ -315,7 +315,7 @@ public final class SchemaChanges {
             DeclaredNames.ENTRY,
             period ->
                 period.version == writer.version()
-                    && period.since.firstRun() <= Lineage.originalOf(writer));
+                    && period.since.firstRun() <= inputWriter(writer));
   }
 
   /** Follows a run's restarts back to the earliest source that is still stored. */
@@ -328,7 +328,13 @@ public final class SchemaChanges {
       }
       first = source;
     }
-    return Objects.requireNonNullElse(reader.info(first.slot(), Lineage.originalOf(first)), first);
+    return Objects.requireNonNullElse(reader.info(first.slot(), inputWriter(first)), first);
+  }
+
+  /** In a lineage from before format 8, the original may itself be a restart, so it is ignored. */
+  private static long inputWriter(RunInfo run) {
+    long original = Lineage.originalOf(run);
+    return run.lineage().includes(original) ? original : run.run();
   }
 
   private static long inputsKnownSinceMs(Schedule schedule) {
