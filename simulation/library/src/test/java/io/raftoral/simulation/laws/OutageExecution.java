@@ -207,7 +207,7 @@ final class OutageExecution {
         givenUp.addAll(calls);
       } else {
         client.retryStep(id, wait.name(), requestId());
-        retriesMs.add(decidedMs);
+        (wasRestartedAfterTimeout(run) ? recoveriesMs : retriesMs).add(decidedMs);
       }
     } catch (RefusedException refused) {
       // The wait may just have ended. Otherwise the run stays open, which is a violation.
@@ -218,6 +218,15 @@ final class OutageExecution {
       violations.put(OutageRule.DECISION_ENDS_THE_WAIT, wait.text());
     }
     afterDecision();
+  }
+
+  /** A retry restarts a run that has timed out since the operator looked at it. */
+  private boolean wasRestartedAfterTimeout(RunSummary seen) {
+    return seen.workflowId().equals(MAIN)
+        && nowMs() >= scenario.timeOf(Event.TIMEOUT)
+        && client.describe(MAIN).summary().run() != seen.run()
+        && client.stream(RunFilter.ALL)
+            .anyMatch(run -> run.run() == seen.run() && run.status() == RunStatus.TIMED_OUT);
   }
 
   private void afterDecision() {
