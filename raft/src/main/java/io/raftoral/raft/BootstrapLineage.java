@@ -163,6 +163,64 @@ final class BootstrapLineage {
   }
 
   /**
+   * Stops a node that knows of no commit before it mistakes its entries for those of a leader of
+   * another bootstrap. Rival bootstraps of a new group never share a term, so their entries do not
+   * match. The first entry is blank in every log.
+   *
+   * @throws RaftInvariantViolation if this node must stop
+   */
+  void checkUnconfirmedLog(Message fromLeader) {
+    if (core.log().committed() == 0
+        && core.log().lastIndex() > 1
+        && isExact(bootstrapId)
+        && differ(bootstrapId, fromLeader.founding())
+        && appearsToMatch(fromLeader)) {
+      throw core.violation(
+          "node "
+              + fromLeader.from()
+              + " leads another group than this node's: one of them was founded anew (bootstrapped again)"
+              + " while most initial members had no data. This node may have acknowledged writes that the leader lacks."
+              + " Move its directory aside to keep them, and start this node with an empty directory");
+    }
+  }
+
+  /**
+   * Stops a node whose leader has committed another entry at a committed index. A majority without
+   * data can elect a member that has only the start of the log, and so keep the bootstrap ID.
+   *
+   * @throws RaftInvariantViolation if this node must stop
+   */
+  void checkCommittedLog(Message.AppendRequest m) {
+    if (m.prevIndex() > Math.min(m.commit(), core.log().committed()) || !isOwn(m.founding())) {
+      return;
+    }
+    long term = core.termOrZero(m.prevIndex());
+    if (term != 0 && term != m.prevTerm()) {
+      throw core.violation(
+          "node "
+              + m.from()
+              + " leads, but lacks committed entry "
+              + m.prevIndex()
+              + ": the group was founded anew (bootstrapped again) while most members had no data."
+              + " This node has writes that the leader lacks. Move its directory aside to keep them,"
+              + " and start this node with an empty directory");
+    }
+  }
+
+  private boolean appearsToMatch(Message message) {
+    return switch (message) {
+      case Message.AppendRequest m when m.prevIndex() > 0 ->
+          core.log().term(m.prevIndex()) == m.prevTerm();
+      case Message.AppendRequest m ->
+          !m.entries().isEmpty() && core.log().term(1) == m.entries().getFirst().term();
+      case Message.InstallSnapshot m ->
+          core.log().term(m.snapshot().metadata().index()) == m.snapshot().metadata().term();
+      case Message.Heartbeat m -> m.commit() > 0;
+      default -> false;
+    };
+  }
+
+  /**
    * Returns a request's bootstrap ID if that bootstrap is known to have succeeded, and otherwise 0.
    * The sender must know of a committed entry, or lead a term in which it must have all entries
    * committed here.

@@ -129,6 +129,7 @@ final class Follower implements Role {
   }
 
   private void receive(Message.AppendRequest m) {
+    core.founding().checkCommittedLog(m);
     long committed = core.log().committed();
     if (m.prevIndex() < committed) {
       // The message is stale. Committed entries match the leader's log, so acknowledge those to let

@@ -41,6 +41,9 @@ final class MessageGate {
     if (core.founding().isForeign(message)) {
       return;
     }
+    if (message.term() >= core.term()) {
+      core.founding().checkUnconfirmedLog(message);
+    }
     core.trace(TraceEvent.Kind.RECEIVE, message);
     pass(message);
   }

@@ -30,6 +30,14 @@ class LostDisksTest {
     assertThat(stopped).as("nodes that stopped on contact with another bootstrap").isPositive();
   }
 
+  /** Three wiped nodes of five elect a member that has only the first entry of the old log. */
+  @Test
+  void aNodeStopsIfItsLeaderLacksACommittedEntry() {
+    Trial trial = new Trial(2758);
+    assertThat(trial.run()).isOne();
+    assertThat(trial.cluster.node(5).failure).hasMessageContaining("lacks committed entry");
+  }
+
   private static final class Trial {
     private final TestCluster cluster;
     private final Random random;

@@ -209,6 +209,11 @@ final class Recovery {
    * Describes why the group has not converged after a second bootstrap, or returns null if it has.
    */
   @Nullable String pendingAfterSecondBootstrap() {
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      if (cluster.node(id).hasConflictingLog && !canRecover()) {
+        return null;
+      }
+    }
     int leader = checks.newestLeader(GROUP);
     SimProcess leaderProcess = cluster.node(leader).process;
     if (leaderProcess == null || !leaderProcess.group(GROUP).leads()) {

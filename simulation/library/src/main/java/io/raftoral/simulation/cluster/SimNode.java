@@ -60,6 +60,9 @@ final class SimNode {
    */
   boolean retired;
 
+  /** Whether an incomplete second bootstrap has stopped the node until an operator acts. */
+  boolean hasConflictingLog;
+
   /** The workflow group of the current or last process. */
   @Nullable CheckedGroup watched;
 
@@ -235,14 +238,26 @@ final class SimNode {
 
   /** Handles a fatal error of the production code. */
   void failed(SimProcess failedProcess, Throwable cause) {
+    String message = String.valueOf(cause.getMessage());
+    // The old leader may return before a second bootstrap has committed anything.
+    boolean interruptedBootstrap =
+        cluster.checks().wasBootstrappedAgain()
+            && !cluster.checks().hasOldData(id)
+            && failedProcess.group(SimCluster.GROUP).appliedIndex() == 0;
     if (failedProcess.log().broken() || engineState.explainsError()) {
       engineState.heal();
       cluster.marks().hit(Mark.NODE_STOPPED_BY_DISK);
       crash(false, shortDowntimeMs(), "stops: " + cause.getMessage());
-    } else if (cluster.checks().hasOldData(id)
-        && String.valueOf(cause.getMessage()).contains("founded anew")) {
+    } else if (cluster.checks().hasOldData(id) && message.contains("founded anew")) {
       cluster.marks().hit(Mark.STOPPED_FOR_ANOTHER_FOUNDING);
       stop(false, "stops: " + cause.getMessage());
+    } else if (interruptedBootstrap && message.contains("has lost acknowledged entries")) {
+      crash(false, shortDowntimeMs(), "stops: " + message);
+    } else if ((interruptedBootstrap && message.contains("leads another group"))
+        || (cluster.checks().wasBootstrappedAgain() && message.contains("lacks committed entry"))) {
+      retired = true;
+      hasConflictingLog = true;
+      stop(false, "stops: " + message);
     } else {
       cluster.violated(Invariant.NO_CRASH, id, "no error", stackTrace(cause));
       stop(false, "fails: " + cause);
