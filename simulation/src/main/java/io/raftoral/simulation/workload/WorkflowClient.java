@@ -477,6 +477,9 @@ final class WorkflowClient {
           restartSoon(run);
         }
       }
+    } else if (run.run() < earlierResponse.run() && finishedRuns.isRemoved(run.run())) {
+      // This response took longer than the retention period, so the retry has reused the ID.
+      marks.hit(Mark.ID_USED_AGAIN);
     } else if (run.run() != earlierResponse.run()
         && program.indexOf('~') < 0
         && !generations.origin().exists()) {

@@ -950,6 +950,7 @@ public final class WorkflowEngine implements StateMachine {
       case Applied.Started started -> {
         requests.onApplied(started);
         if (started.created()) {
+          waits.onRunCreated(started.info());
           listener.checkpointApplied(config.node(), started.info().workflowId(), 0, started.term());
         }
       }

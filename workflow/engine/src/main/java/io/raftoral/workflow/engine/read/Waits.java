@@ -261,6 +261,12 @@ public final class Waits {
     watches.keys().forEach(key -> watches.complete(key, key + '\0', null));
   }
 
+  public void onRunCreated(RunInfo run) {
+    if (run.lineage().isStart()) {
+      failEarlierLineages(run);
+    }
+  }
+
   public void onRunEnded(Applied.Ended ended) {
     if (watches.waiting != 0) {
       watches.complete(ended.info().workflowId() + '\0', ended.info().workflowId() + '\1', null);

@@ -38,6 +38,9 @@ final class RunDeadline {
   /** The delay before the expiry is proposed again. */
   private static final long RETRY_MS = 1_000;
 
+  /** An evicted run queues for memory at its deadline, usually only for a moment. */
+  private static final long FIRST_QUEUED_CHECK_MS = 100;
+
   /**
    * After this many checks (a few seconds), a thread that is still running past its last entry
    * counts as caught up.
@@ -213,7 +216,8 @@ final class RunDeadline {
         warnIfOverdue(nowMs);
         scheduleCheckAt(Math.min(nowMs + OVERDUE_CHECK_MS, facts.compensationEndMs()));
       }
-      case QUEUED -> scheduleCheckIn(RETRY_MS);
+      case QUEUED ->
+          scheduleCheckIn(Math.clamp(nowMs - facts.deadlineMs(), FIRST_QUEUED_CHECK_MS, RETRY_MS));
       case DUE -> timeOutAfterReplay(nowMs);
     }
   }
