@@ -36,6 +36,7 @@ final class FinishedRunLedger {
   private final Report report;
   private final long retentionMs;
   private final Map<Long, Long> endedMs = new HashMap<>();
+  private final Map<Long, Long> createdMs = new HashMap<>();
   private final Map<Long, Boolean> removed = new HashMap<>();
   private final Map<Long, String> ids = new HashMap<>();
   private final Map<String, Long> newestRunById = new HashMap<>();
@@ -56,6 +57,12 @@ final class FinishedRunLedger {
     return retentionMs > 0;
   }
 
+  /** Whether a run's retention period had passed when a later run was created. */
+  boolean expiredBefore(long run, long laterRun) {
+    return hasRetention()
+        && endedMs.getOrDefault(run, Long.MAX_VALUE) <= createdMs.getOrDefault(laterRun, 0L) - retentionMs;
+  }
+
   /** A node is about to apply entries. */
   void applying(List<Committed> entries) {
     for (Committed entry : entries) {
@@ -72,6 +79,7 @@ final class FinishedRunLedger {
     if (key.isId()) {
       if (value != null) {
         ids.put(run(value), key.workflowId());
+        createdMs.putIfAbsent(run(value), clockMs);
         newestRunById.merge(key.workflowId(), run(value), Math::max);
       } else if (before != null
           && endedMs.getOrDefault(run(before), Long.MAX_VALUE) > clockMs - retentionMs) {

@@ -477,7 +477,7 @@ final class WorkflowClient {
           restartSoon(run);
         }
       }
-    } else if (run.run() < earlierResponse.run() && finishedRuns.isRemoved(run.run())) {
+    } else if (finishedRuns.expiredBefore(run.run(), earlierResponse.run())) {
       // This response took longer than the retention period, so the retry has reused the ID.
       marks.hit(Mark.ID_USED_AGAIN);
     } else if (run.run() != earlierResponse.run()
