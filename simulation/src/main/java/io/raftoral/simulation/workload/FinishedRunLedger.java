@@ -60,7 +60,8 @@ final class FinishedRunLedger {
   /** Whether a run's retention period had passed when a later run was created. */
   boolean expiredBefore(long run, long laterRun) {
     return hasRetention()
-        && endedMs.getOrDefault(run, Long.MAX_VALUE) <= createdMs.getOrDefault(laterRun, 0L) - retentionMs;
+        && endedMs.getOrDefault(run, Long.MAX_VALUE)
+            <= createdMs.getOrDefault(laterRun, 0L) - retentionMs;
   }
 
   /** A node is about to apply entries. */
