@@ -11,12 +11,16 @@ import java.util.concurrent.Semaphore;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A deterministic runtime that runs one thread at a time: the test thread, or the thread that it
  * yields to. Only the test advances time.
  */
 final class SteppedRuntime implements EngineRuntime {
+  private static final Logger LOG = LoggerFactory.getLogger(SteppedRuntime.class);
+
   private static final int MAX_STEPS = 1_000_000;
 
   private final ArrayDeque<SteppedThread> ready = new ArrayDeque<>();
@@ -59,6 +63,8 @@ final class SteppedRuntime implements EngineRuntime {
     thread.thread =
         Thread.ofVirtual()
             .name(name)
+            // Awaitility replaces the default handler, and would fail a concurrent test.
+            .uncaughtExceptionHandler((_, error) -> LOG.error("Thread {} failed", name, error))
             .unstarted(
                 () -> {
                   thread.resumeSignal.acquireUninterruptibly();
