@@ -10,6 +10,7 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
@@ -103,6 +104,7 @@ class RecoveryCommandsTest {
   private static void awaitActivity(RaftoralClient client, String id, String kind) {
     await()
         .atMost(Duration.ofMinutes(1))
+        .ignoreException(RefusedException.class)
         .untilAsserted(
             () ->
                 assertThat(client.describe(id).activities())
@@ -403,6 +405,8 @@ class RecoveryCommandsTest {
         node.client().start(payment, id, id);
         awaitActivity(node.client(), id, id.equals("parent") ? "child" : "retry");
       }
+      // The parent waits for its child even before the child's start is committed.
+      awaitActivity(node.client(), "child", "signal");
       node.client().backup(directory.resolve("backup"), false);
     }
     assertThat(restore("held", "--hold").exitCode()).isZero();
