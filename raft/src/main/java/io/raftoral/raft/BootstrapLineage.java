@@ -52,6 +52,7 @@ final class BootstrapLineage {
   private final RaftCore core;
   private final long randomBits;
   private long bootstrapId;
+  private long nowMs;
   private BootstrapPolicy policy = BootstrapPolicy.MAJORITY;
   private boolean membersChanged;
 
@@ -72,9 +73,10 @@ final class BootstrapLineage {
   }
 
   /** See {@link RawNode#configureBootstrap}. */
-  void configure(BootstrapPolicy newPolicy, boolean changed) {
+  void configure(BootstrapPolicy newPolicy, boolean changed, long wallClockMs) {
     policy = newPolicy;
     membersChanged = changed;
+    nowMs = wallClockMs;
   }
 
   BootstrapPolicy policy() {
@@ -95,12 +97,20 @@ final class BootstrapLineage {
   }
 
   /**
-   * Chooses an ID when this node campaigns to bootstrap the group. An ID that it has already voted
-   * for is kept.
+   * Chooses an ID when this node campaigns to bootstrap the group. A bootstrap that it has voted
+   * for may have succeeded without its knowledge, so it chooses a later ID.
    */
   void begin() {
-    if (bootstrapId != 0 && !isExact(bootstrapId)) {
-      bootstrapId |= randomBits;
+    if (bootstrapId == 0) {
+      return;
+    }
+    long timeMs = millis(bootstrapId);
+    if (core.term() > 0) {
+      bootstrapId = HardState.foundedBy(Math.max(nowMs, timeMs + 1)) | randomBits;
+    } else if (!isExact(bootstrapId)) {
+      // The start time will do, unless this node has waited long enough to miss a bootstrap.
+      boolean hasWaited = core.ticks() > 2L * core.config().electionTicks();
+      bootstrapId = HardState.foundedBy(hasWaited ? Math.max(nowMs, timeMs) : timeMs) | randomBits;
     }
   }
 
@@ -113,6 +123,17 @@ final class BootstrapLineage {
   void learn(long peerBootstrapId, boolean fromTheBeginning) {
     if (fromTheBeginning || isExact(peerBootstrapId)) {
       bootstrapId = peerBootstrapId;
+    }
+  }
+
+  /**
+   * Adopts the leader's bootstrap ID if this log has at most the uncommitted first entry, which is
+   * blank in every log. A snapshot may follow, and a crash between writing the state and the log
+   * must not leave it with another ID.
+   */
+  void learnBeforeSnapshot(long leadersBootstrapId) {
+    if (core.log().committed() == 0 && core.log().lastIndex() <= 1) {
+      learn(leadersBootstrapId, false);
     }
   }
 
@@ -185,8 +206,8 @@ final class BootstrapLineage {
   }
 
   /**
-   * Stops a node whose leader has committed another entry at a committed index. A majority without
-   * data can elect a member that has only the start of the log, and so keep the bootstrap ID.
+   * Stops a node whose leader has committed another entry at a committed index. Restarted voters
+   * can mistake the original bootstrap for one of their own; see {@link BootstrapVotes}.
    *
    * @throws RaftInvariantViolation if this node must stop
    */
@@ -274,7 +295,7 @@ final class BootstrapLineage {
     return bootstrapId | RANDOM_BITS_MASK;
   }
 
-  /** Reduces a marked ID to its time, which does not conflict with the exact ID. */
+  /** Reduces a marked ID to its time. */
   static long withoutVoteMark(long bootstrapId) {
     return hasVoteMark(bootstrapId) ? bootstrapId & ~RANDOM_BITS_MASK : bootstrapId;
   }

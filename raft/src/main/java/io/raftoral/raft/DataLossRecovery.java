@@ -56,6 +56,8 @@ final class DataLossRecovery {
   /** Whether this node has voted in a bootstrap election, and has not been readmitted since. */
   private boolean bootstrapping;
 
+  private final BootstrapVotes bootstrapVotes = new BootstrapVotes();
+
   /** The last term whose leader this node helped to elect while it had no log, or 0. */
   private long electedTerm;
 
@@ -63,6 +65,7 @@ final class DataLossRecovery {
     this.core = core;
     if (BootstrapLineage.hasVoteMark(storedBootstrapId)) {
       bootstrapping = core.log().lastIndex() == 0;
+      bootstrapVotes.restore(BootstrapLineage.withoutVoteMark(storedBootstrapId));
     } else {
       peerHasData = BootstrapLineage.isExact(storedBootstrapId); // A leader has sent that ID.
     }
@@ -71,13 +74,14 @@ final class DataLossRecovery {
   /** Records a vote for a candidate without a log, which may be this node. */
   void noteBootstrapVote() {
     bootstrapping = true;
+    bootstrapVotes.add(core.founding().number());
   }
 
   /** Returns the bootstrap ID to persist, which has the vote mark only during a bootstrap. */
   long storedBootstrapId() {
     long id = core.founding().number();
     if (bootstrapping && id != 0) {
-      return BootstrapLineage.withVoteMark(id);
+      return BootstrapLineage.withVoteMark(Math.min(id, bootstrapVotes.earliest()));
     }
     // An older release may have chosen the mark as the group's random bits.
     return BootstrapLineage.withoutVoteMark(id);
@@ -91,26 +95,22 @@ final class DataLossRecovery {
   }
 
   /**
-   * Returns whether recovery permits a vote for a candidate. Its log must be empty, descend from
-   * the bootstrap that this node voted for, or include this node's readmission.
-   *
-   * <p>A node may vote in several bootstrap elections, but knows at most the last ID. It therefore
-   * also accepts any candidate that knows of no commit: that may be the winner of an earlier one,
-   * whose first entry now prevents every other bootstrap. This assumes no more than its bootstrap
-   * vote did, namely that a majority had no data.
+   * Returns whether recovery permits a vote for a candidate. Its log must be empty, descend from a
+   * bootstrap that this node voted for, or include this node's readmission.
    */
   boolean allowsVoteFor(
       long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
     boolean sameBootstrap = core.founding().isOwn(bootstrapId);
     boolean eligible =
         bootstrapping
-            ? sameBootstrap || candidatesCommit == 0
+            ? sameBootstrap || bootstrapVotes.allowsVoteFor(bootstrapId, candidatesCommit)
             : sameBootstrap && includesReadmission(candidatesLastIndex, candidatesLastTerm);
     if (candidatesLastIndex > 0 && eligible) {
       return true;
     }
-    noteLog(candidatesLastIndex);
-    return isBlank();
+    // The entries of a rival bootstrap may not be durable, so they must not end this one.
+    noteLog(bootstrapping ? candidatesCommit : candidatesLastIndex);
+    return candidatesLastIndex == 0 && isBlank();
   }
 
   /**

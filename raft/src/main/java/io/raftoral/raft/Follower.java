@@ -61,6 +61,7 @@ final class Follower implements Role {
         if (follow(m.from(), m.commit(), !m.leaseless())) {
           core.elections().leaderRequestsGrace(m.graceTicks());
           core.commitTo(m.commit());
+          core.founding().learnBeforeSnapshot(m.founding());
           core.send(new Message.HeartbeatResponse(core.id(), m.from(), core.term(), m.round()));
           finishRecoveryIfCaughtUp();
         }

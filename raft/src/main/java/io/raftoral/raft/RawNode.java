@@ -254,7 +254,18 @@ public final class RawNode {
    *     still have a quorum
    */
   public void configureBootstrap(BootstrapPolicy policy, boolean membersChanged) {
-    core.founding().configure(policy, membersChanged);
+    configureBootstrap(policy, membersChanged, 0);
+  }
+
+  /**
+   * Like {@link #configureBootstrap(BootstrapPolicy, boolean)}, but also sets the time for the
+   * {@linkplain HardState#founding() ID} of a bootstrap by this node. Call it before each tick.
+   * Otherwise the time comes from the stored ID, and a second bootstrap may seem to be the earlier.
+   *
+   * @param nowMs the wall-clock time, in milliseconds since the Unix epoch
+   */
+  public void configureBootstrap(BootstrapPolicy policy, boolean membersChanged, long nowMs) {
+    core.founding().configure(policy, membersChanged, nowMs);
   }
 
   /**

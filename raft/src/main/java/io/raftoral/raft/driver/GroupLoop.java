@@ -149,7 +149,7 @@ final class GroupLoop {
   }
 
   private void refreshBootstrap() {
-    core.configureBootstrap(bootstrap.policy(), bootstrap.membersChanged());
+    core.configureBootstrap(bootstrap.policy(), bootstrap.membersChanged(), driver.host.nowMs());
     if (logEmpty && core.status().lastIndex() > 0) {
       logEmpty = false;
       bootstrap.logStarted();

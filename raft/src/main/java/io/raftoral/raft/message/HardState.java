@@ -19,7 +19,7 @@ package io.raftoral.raft.message;
  *     descends from, or 0 if it is unknown. It consists of the bootstrap time in milliseconds since
  *     the Unix epoch, followed by {@link #FOUNDING_BITS} random bits. If those bits are 0, the time
  *     is only an upper bound. They are all 1 while the node awaits the result of a bootstrap
- *     election
+ *     election, and the time is then that of the earliest bootstrap that it has voted for
  */
 public record HardState(long term, long vote, long commit, long founding) {
   /** The number of random bits in a bootstrap ID. */

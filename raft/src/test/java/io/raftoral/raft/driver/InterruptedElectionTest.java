@@ -145,6 +145,78 @@ class InterruptedElectionTest {
   }
 
   @Test
+  void bootstrapCompletesAfterTwoWinnersHaveLostTheirFirstEntries() {
+    TestCluster cluster = TestCluster.ofThree();
+    Node first = cluster.node(1);
+    Node second = cluster.node(2);
+    cluster.lost = m -> m.to() == 3 || isFromLeader(m);
+    electWithStalledDisk(cluster, first);
+    cluster.lost = m -> m.to() == 1 || isFromLeader(m);
+    electWithStalledDisk(cluster, second);
+
+    // Node 3 hears of the first winner's entry, and the first winner of the second's.
+    cluster.lost = m -> m.to() != 3 || isFromLeader(m);
+    tickUntil(cluster, first, () -> first.status().role() == RoleName.PRE_CANDIDATE);
+    first.crashAndRestart();
+    cluster.lost = m -> m.to() != 1;
+    cluster.ticks(2);
+    second.crashAndRestart();
+    cluster.lost = _ -> false;
+    cluster.all().forEach(node -> node.disk.stalled = false);
+
+    assertServes(cluster, "after both have restarted");
+  }
+
+  private static void electWithStalledDisk(TestCluster cluster, Node node) {
+    for (int steps = 0; !node.leads(); steps++) {
+      assertThat(steps).isLessThan(10 * TestCluster.ELECTION);
+      if (!cluster.tryStep()) {
+        node.tick();
+      }
+      node.disk.stalled = node.disk.image(TestCluster.GROUP).hardState().votedFor() == node.id;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rivalCandidateSurvivesACrashWhileItInstallsItsFirstSnapshot(boolean rivalWins) {
+    TestCluster cluster = new TestCluster(3);
+    cluster.statesWriteThrough = true;
+    cluster.groups = config -> config.withCompaction(4, 1 << 20, 0);
+    Node rival = cluster.start().node(1);
+    cluster.lost = m -> isFromLeader(m) || !rivalWins && m instanceof Message.VoteResponse;
+    tickUntil(cluster, rival, () -> rival.status().term() == 1);
+    rival.isolated = rivalWins;
+    cluster.lost = m -> isFromLeader(m) && (m.to() == 1 || m.from() == 1);
+    Node leader = cluster.elect(2);
+    rival.crash();
+    for (int i = 0; i < 20; i++) {
+      leader.propose("command " + i);
+      cluster.ticks(5);
+    }
+
+    rival.isolated = false;
+    cluster.lost = _ -> false;
+    rival.start();
+    for (int steps = 0; rival.machine().commands().isEmpty(); steps++) {
+      assertThat(steps).isLessThan(10 * TestCluster.ELECTION);
+      if (!cluster.tryStep()) {
+        cluster.all().forEach(Node::tick);
+      }
+    }
+    assertThat(rival.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(rivalWins ? 1 : 0);
+    rival.crashAndRestart();
+    cluster.ticks(TestCluster.ELECTION);
+
+    assertThat(rival.failure).isNull();
+    assertThat(rival.machine().commands()).hasSize(20);
+  }
+
+  private static boolean isFromLeader(Message message) {
+    return message instanceof Message.AppendRequest || message instanceof Message.Heartbeat;
+  }
+
+  @Test
   void everyInterruptedBootstrapCompletesOnceTheFaultsEnd() {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);

@@ -30,14 +30,6 @@ class LostDisksTest {
     assertThat(stopped).as("nodes that stopped on contact with another bootstrap").isPositive();
   }
 
-  /** Three wiped nodes of five elect a member that has only the first entry of the old log. */
-  @Test
-  void aNodeStopsIfItsLeaderLacksACommittedEntry() {
-    Trial trial = new Trial(2758);
-    assertThat(trial.run()).isOne();
-    assertThat(trial.cluster.node(5).failure).hasMessageContaining("lacks committed entry");
-  }
-
   private static final class Trial {
     private final TestCluster cluster;
     private final Random random;
@@ -86,6 +78,7 @@ class LostDisksTest {
       List<Node> stopped = cluster.all().stream().filter(node -> node.failure != null).toList();
       for (Node node : stopped) {
         assertThat(node.failure).as("%s", history).hasMessageContaining("founded anew");
+        assertThat(node.failure).as("%s", history).hasMessageNotContaining("lacks committed");
         assertThat(majorityLostLog)
             .as("%s: node %s had a reason to stop: %s", history, node.id, node.failure)
             .isTrue();

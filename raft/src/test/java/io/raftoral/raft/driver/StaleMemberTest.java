@@ -1,0 +1,121 @@
+package io.raftoral.raft.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.raft.driver.TestCluster.Node;
+import io.raftoral.raft.message.Message;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * A member has been unreachable since the bootstrap, and returns to nodes that have lost their
+ * disks. Together they must not pass for the original group, whose commands they lack.
+ */
+@Timeout(60)
+class StaleMemberTest {
+  private static final long SURVIVOR = 1;
+  private static final long STALE = 2;
+  private static final long FIRST_WIPED = 3;
+
+  /** The last message of the original group that the stale member received. */
+  enum LastContact {
+    NONE,
+    VOTE_REQUEST,
+    HEARTBEAT,
+    FIRST_ENTRY
+  }
+
+  record Scenario(int size, LastContact contact, boolean restarts, boolean compacts) {}
+
+  static List<Scenario> scenarios() {
+    List<Scenario> scenarios = new ArrayList<>();
+    for (int size = 3; size <= 7; size++) {
+      for (LastContact contact : LastContact.values()) {
+        for (boolean restarts : List.of(false, true)) {
+          scenarios.add(new Scenario(size, contact, restarts, false));
+          scenarios.add(new Scenario(size, contact, restarts, true));
+        }
+      }
+    }
+    return scenarios;
+  }
+
+  @ParameterizedTest
+  @MethodSource("scenarios")
+  void theSurvivorKeepsItsDataAndStopsIfAnotherGroupExists(Scenario scenario) {
+    assertSurvivorIsSafe(run(scenario, 0));
+  }
+
+  @Test
+  void runningVotersDoNotRelyOnTheirClocks() {
+    assertSurvivorIsSafe(run(new Scenario(5, LastContact.FIRST_ENTRY, false, true), 60_000));
+  }
+
+  @Test
+  void theSurvivorStopsIfAWrongClockHasMisledRestartedVoters() {
+    TestCluster cluster = run(new Scenario(5, LastContact.FIRST_ENTRY, true, false), 60_000);
+
+    assertThat(cluster.node(SURVIVOR).failure).hasMessageContaining("lacks committed entry");
+  }
+
+  private static void assertSurvivorIsSafe(TestCluster cluster) {
+    Node survivor = cluster.node(SURVIVOR);
+    assertThat(survivor.machine().commands()).containsExactly("old 0", "old 1");
+    if (cluster.node(STALE).machine().commands().contains("new 0")) {
+      assertThat(survivor.failure).hasMessageContaining("belongs to the earlier group");
+    } else {
+      assertThat(survivor.failure).isNull();
+    }
+  }
+
+  private static TestCluster run(Scenario scenario, long survivorsClockAheadMs) {
+    TestCluster cluster = new TestCluster(scenario.size);
+    cluster.statesWriteThrough = true;
+    if (scenario.compacts) {
+      cluster.groups = config -> config.withCompaction(4, 1 << 20, 0);
+    }
+    Node survivor = cluster.node(SURVIVOR);
+    survivor.wallAheadMs = survivorsClockAheadMs;
+    cluster.lost = message -> message.to() == STALE && !arrives(message, scenario.contact);
+    cluster.start().elect(SURVIVOR);
+    Node stale = cluster.node(STALE);
+    stale.isolated = true;
+    survivor.propose("old 0");
+    survivor.propose("old 1");
+    cluster.ticks(TestCluster.ELECTION);
+    survivor.crash();
+
+    for (long id = FIRST_WIPED; id <= scenario.size; id++) {
+      cluster.node(id).loseData();
+      cluster.node(id).start();
+    }
+    // If the wiped nodes are a majority, they vote in bootstrap elections that nobody wins.
+    cluster.lost = Message.VoteResponse.class::isInstance;
+    cluster.ticks(TestCluster.ELECTION);
+    if (scenario.restarts) {
+      cluster.all().stream().filter(node -> node.running).forEach(Node::crashAndRestart);
+    }
+
+    stale.isolated = false;
+    cluster.lost = message -> message instanceof Message.PreVoteRequest && message.from() != STALE;
+    cluster.ticks(2 * TestCluster.ELECTION);
+    for (int i = 0; i < 10 && stale.leads(); i++) {
+      stale.propose("new " + i);
+    }
+    survivor.start();
+    cluster.ticks(2 * TestCluster.ELECTION);
+    return cluster;
+  }
+
+  private static boolean arrives(Message message, LastContact contact) {
+    return switch (message) {
+      case Message.AppendRequest m -> contact == LastContact.FIRST_ENTRY && m.commit() == 0;
+      case Message.Heartbeat _ -> contact == LastContact.HEARTBEAT;
+      default -> contact != LastContact.NONE;
+    };
+  }
+}
