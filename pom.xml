@@ -417,7 +417,9 @@
     <!-- Test JVMs are short-lived, so C1 and the serial collector cost least. The sizes avoid full collections while classes load. -->
     <surefire.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:MetaspaceSize=256m -XX:+UseSerialGC</surefire.jvm>
     <surefire.extra/>
-    <tests.jvm>${surefire.jvm} ${surefire.extra} --enable-native-access=ALL-UNNAMED -Djqwik.database=target/jqwik-database -Djqwik.reporting.onlyfailures=${jqwik.only-failures}</tests.jvm>
+    <!-- Memory options that depend on the machine; see .ci/run. -->
+    <tests.memory/>
+    <tests.jvm>${surefire.jvm} ${tests.memory} ${surefire.extra} --enable-native-access=ALL-UNNAMED -Djqwik.database=target/jqwik-database -Djqwik.reporting.onlyfailures=${jqwik.only-failures}</tests.jvm>
     <!-- Builds without tests set these to "none". Unlike skipping the tests, that also avoids downloading their dependencies. -->
     <tests.compile.phase>test-compile</tests.compile.phase>
     <tests.run.phase>test</tests.run.phase>

@@ -26,6 +26,14 @@ class DataCompatibilityTest {
     return Release.all();
   }
 
+  static List<Release> previousRelease() {
+    return List.of(Release.previous());
+  }
+
+  static List<Release> olderReleases() {
+    return Release.all().stream().filter(each -> !each.equals(Release.previous())).toList();
+  }
+
   static Stream<Arguments> directories() {
     return Release.all().stream()
         .flatMap(
@@ -57,7 +65,7 @@ class DataCompatibilityTest {
   }
 
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("previousRelease")
   void anOldBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release release) throws IOException {
     Path directory = prepareDataDirectory(release);
     try (FixtureProgram program = new FixtureProgram(release)) {
@@ -84,7 +92,21 @@ class DataCompatibilityTest {
   }
 
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("olderReleases")
+  @Tag("long")
+  void backupsOfOlderReleasesAreRestored(Release release) throws IOException {
+    anOldBackupIsRestoredAndItsRunsFinishWithTheSameResults(release);
+  }
+
+  @ParameterizedTest
+  @MethodSource("olderReleases")
+  @Tag("long")
+  void programsOfOlderReleasesRunWithoutRecompiling(Release release) throws IOException {
+    anOldProgramRunsWithoutRecompiling(release);
+  }
+
+  @ParameterizedTest
+  @MethodSource("previousRelease")
   void anOldProgramRunsWithoutRecompiling(Release release) throws IOException {
     Path directory = root.resolve("data");
     try (FixtureProgram program = new FixtureProgram(release);

@@ -107,6 +107,7 @@ class PlantedBugTest {
   }
 
   @Test
+  @Tag("long")
   void lostWakeupsAreFoundSoon() {
     try (WorkerJvm worker = new WorkerJvm(Profile.SERVER)) {
       assertThat(PlantedBug.SERVER_SNAPSHOT_WAKES_NO_READS.find(worker, 40)).isNotNull();

@@ -10,6 +10,7 @@ import io.raftoral.workflow.node.MetricsSource;
 import java.nio.file.Path;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,6 +103,7 @@ class BadNetworkClusterTest {
   }
 
   @Test
+  @Tag("long")
   void aFollowerCatchesUpBySnapshotOverASlowUnreliableLink() {
     try (ProxiedCluster cluster = new ProxiedCluster(directory, 1 << 20, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster);
