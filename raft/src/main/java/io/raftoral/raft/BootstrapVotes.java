@@ -1,6 +1,6 @@
 package io.raftoral.raft;
 
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
@@ -14,7 +14,7 @@ final class BootstrapVotes {
   private static final int MAX_IDS = 1024;
   private static final long NONE = Long.MAX_VALUE;
 
-  private final Set<Long> ids = new HashSet<>();
+  private final Set<Long> ids = new LinkedHashSet<>();
   private long earliest = NONE;
 
   /** A lower bound on the IDs that this node has voted for, but no longer knows. */
