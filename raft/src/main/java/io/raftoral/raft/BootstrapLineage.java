@@ -49,6 +49,12 @@ final class BootstrapLineage {
    */
   private static final int QUORUM_PROOF_ELECTION_TIMEOUTS = 4;
 
+  /**
+   * For this long, a node's first ID has its start time. After that, it may have missed another
+   * bootstrap, which must not seem to be the later one.
+   */
+  private static final long STARTUP_MS = 1_000;
+
   private final RaftCore core;
   private final long randomBits;
   private long bootstrapId;
@@ -108,9 +114,7 @@ final class BootstrapLineage {
     if (core.term() > 0) {
       bootstrapId = HardState.foundedBy(Math.max(nowMs, timeMs + 1)) | randomBits;
     } else if (!isExact(bootstrapId)) {
-      // The start time will do, unless this node has waited long enough to miss a bootstrap.
-      boolean hasWaited = core.ticks() > 2L * core.config().electionTicks();
-      bootstrapId = HardState.foundedBy(hasWaited ? Math.max(nowMs, timeMs) : timeMs) | randomBits;
+      bootstrapId = HardState.foundedBy(nowMs - timeMs > STARTUP_MS ? nowMs : timeMs) | randomBits;
     }
   }
 
@@ -123,17 +127,6 @@ final class BootstrapLineage {
   void learn(long peerBootstrapId, boolean fromTheBeginning) {
     if (fromTheBeginning || isExact(peerBootstrapId)) {
       bootstrapId = peerBootstrapId;
-    }
-  }
-
-  /**
-   * Adopts the leader's bootstrap ID if this log has at most the uncommitted first entry, which is
-   * blank in every log. A snapshot may follow, and a crash between writing the state and the log
-   * must not leave it with another ID.
-   */
-  void learnBeforeSnapshot(long leadersBootstrapId) {
-    if (core.log().committed() == 0 && core.log().lastIndex() <= 1) {
-      learn(leadersBootstrapId, false);
     }
   }
 
@@ -295,7 +288,7 @@ final class BootstrapLineage {
     return bootstrapId | RANDOM_BITS_MASK;
   }
 
-  /** Reduces a marked ID to its time. */
+  /** Reduces a marked ID to its time, a lower bound on the bootstraps that the node voted for. */
   static long withoutVoteMark(long bootstrapId) {
     return hasVoteMark(bootstrapId) ? bootstrapId & ~RANDOM_BITS_MASK : bootstrapId;
   }

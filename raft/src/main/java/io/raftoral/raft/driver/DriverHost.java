@@ -41,7 +41,8 @@ public interface DriverHost {
   /**
    * Returns the wall-clock time in milliseconds since the Unix epoch. This clock may be wrong or be
    * adjusted at any time. Unlike most monotonic clocks, it keeps running while the machine is
-   * suspended. A host that is never suspended need not override this method.
+   * suspended. It also tells which of two bootstraps of a group is the earlier. The default serves
+   * neither purpose.
    */
   default long nowMs() {
     return nanoTime() / 1_000_000;

@@ -146,8 +146,8 @@ final class Persistence implements LogStorage {
             Math.max(
                 Math.max(stored.commit(), applied.index()),
                 logMatchesState ? indexIfInLog(log, previouslyApplied) : 0),
-            mayHaveLostData && stored.founding() == 0
-                ? HardState.foundedBy(nowMs)
+            mayHaveLostData
+                ? recoverBootstrapId(log, applied, logMatchesState, nowMs)
                 : stored.founding());
     this.hardState = stored.amnesic() ? recoveredState.withAmnesia() : recoveredState;
     this.confState = applied.index() == 0 ? initialMembers : applied.confState();
@@ -158,6 +158,23 @@ final class Persistence implements LogStorage {
     long bootstrapId = log.lastIndex() == 0 ? hardState.founding() : stored.founding();
     this.written = hardState.withCommit(log.hardState().commit()).withFounding(bootstrapId);
     this.newest = hardState;
+  }
+
+  /**
+   * Returns the bootstrap ID to start with. After a crash between writing the first snapshot's
+   * state and its log, the stored ID may be that of an election whose winner committed nothing. The
+   * ID is then unknown until the leader sends it.
+   */
+  private static long recoverBootstrapId(
+      GroupLog log, SnapshotMetadata applied, boolean logMatchesState, long nowMs) {
+    HardState stored = log.hardState();
+    if (stored.founding() == 0) {
+      return HardState.foundedBy(nowMs);
+    }
+    boolean hasVoteMark = Long.numberOfTrailingZeros(~stored.founding()) >= HardState.FOUNDING_BITS;
+    boolean isFromElection = stored.commit() == 0 && (hasVoteMark || !stored.amnesic());
+    boolean isReplaced = !logMatchesState && applied.term() != log.term(log.lastIndex());
+    return isFromElection && isReplaced ? 0 : stored.founding();
   }
 
   /** An index beyond the log is from another log, or its entry was applied early and then lost. */

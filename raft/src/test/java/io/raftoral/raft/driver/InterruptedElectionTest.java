@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests elections that stalled disks, power failures and lost messages interrupt. */
@@ -178,18 +179,22 @@ class InterruptedElectionTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void rivalCandidateSurvivesACrashWhileItInstallsItsFirstSnapshot(boolean rivalWins) {
+  @CsvSource({"0, false", "0, true", "1, false", "1, true", "3, false", "3, true"})
+  void rivalCandidateSurvivesACrashWhileItInstallsItsFirstSnapshot(int entries, boolean stalls) {
+    boolean rivalWins = entries > 0;
     TestCluster cluster = new TestCluster(3);
     cluster.statesWriteThrough = true;
     cluster.groups = config -> config.withCompaction(4, 1 << 20, 0);
     Node rival = cluster.start().node(1);
     cluster.lost = m -> isFromLeader(m) || !rivalWins && m instanceof Message.VoteResponse;
     tickUntil(cluster, rival, () -> rival.status().term() == 1);
+    for (int i = 1; i < entries; i++) {
+      rival.propose("never committed " + i);
+    }
     rival.isolated = rivalWins;
     cluster.lost = m -> isFromLeader(m) && (m.to() == 1 || m.from() == 1);
     Node leader = cluster.elect(2);
-    rival.crash();
+    rival.isolated = true;
     for (int i = 0; i < 20; i++) {
       leader.propose("command " + i);
       cluster.ticks(5);
@@ -197,19 +202,30 @@ class InterruptedElectionTest {
 
     rival.isolated = false;
     cluster.lost = _ -> false;
-    rival.start();
+    rival.disk.stalled = stalls;
     for (int steps = 0; rival.machine().commands().isEmpty(); steps++) {
       assertThat(steps).isLessThan(10 * TestCluster.ELECTION);
       if (!cluster.tryStep()) {
         cluster.all().forEach(Node::tick);
       }
     }
-    assertThat(rival.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(rivalWins ? 1 : 0);
+    assertThat(rival.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(entries);
+    // Heartbeats must be enough to learn the ID, because an idle leader may send nothing else.
+    cluster.lost =
+        m ->
+            m.to() == rival.id
+                && (m instanceof Message.AppendRequest || m instanceof Message.InstallSnapshot);
+    rival.crashAndRestart();
+    rival.disk.stalled = false;
+    cluster.ticks(TestCluster.ELECTION);
+    assertThat(rival.failure).isNull();
     rival.crashAndRestart();
     cluster.ticks(TestCluster.ELECTION);
 
     assertThat(rival.failure).isNull();
     assertThat(rival.machine().commands()).hasSize(20);
+    assertThat(rival.disk.image(TestCluster.GROUP).hardState().founding())
+        .isEqualTo(leader.disk.image(TestCluster.GROUP).hardState().founding());
   }
 
   private static boolean isFromLeader(Message message) {

@@ -32,6 +32,27 @@ class PersistenceTest {
   }
 
   @Test
+  void forgetsOnlyAnUnconfirmedBootstrapIdWhoseLogASnapshotHasReplaced() {
+    long id = HardState.foundedBy(1) | 7;
+    log.persisted(new LogWrite(1, new HardState(3, 1, 0, id), null, entries(2, 1, 2), true));
+    assertThat(bootstrapIdWithStateAt(5, 1)).isZero();
+    assertThat(bootstrapIdWithStateAt(5, 3)).isZero();
+    assertThat(bootstrapIdWithStateAt(5, 2)).isEqualTo(id);
+    assertThat(bootstrapIdWithStateAt(0, 0)).isEqualTo(id);
+
+    log.persisted(new LogWrite(1, new HardState(3, 1, 1, id), null, List.of(), true));
+    assertThat(bootstrapIdWithStateAt(5, 3)).isEqualTo(id);
+  }
+
+  private long bootstrapIdWithStateAt(long index, long term) {
+    SnapshotMetadata state = new SnapshotMetadata(index, term, ConfState.EMPTY);
+    DriverConfig config = DriverConfig.defaults(1);
+    return new Persistence(config, 1, log, state, 0, ConfState.EMPTY, true, 0, () -> null)
+        .hardState()
+        .founding();
+  }
+
+  @Test
   void mergesQueuedReadysIntoOneWrite() {
     assertThat(persistence.add(ready(1, new HardState(2, 1, 0), null, entries(2, 1, 2), ack(1))))
         .isFalse();
