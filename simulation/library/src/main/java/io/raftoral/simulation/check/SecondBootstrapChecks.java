@@ -18,6 +18,10 @@ final class SecondBootstrapChecks {
   private final GroupScope scope;
   private final CommittedLog oldLog;
   private final boolean[] hasOldData;
+
+  /** Which nodes had only the blank first entry, and no commit. They may join either group. */
+  private final boolean[] hadOnlyFirstEntry;
+
   private final Map<Long, Long> digests = new HashMap<>();
   private long term;
   private int leader;
@@ -29,8 +33,11 @@ final class SecondBootstrapChecks {
     this.scope = scope;
     this.oldLog = scope.committed();
     this.hasOldData = new boolean[scope.nodes() + 1];
+    this.hadOnlyFirstEntry = new boolean[scope.nodes() + 1];
     for (int node = 1; node <= scope.nodes(); node++) {
       hasOldData[node] = scope.media(node).lastIndex() > 0;
+      hadOnlyFirstEntry[node] =
+          scope.media(node).lastIndex() == 1 && scope.media(node).hardState().commit() == 0;
     }
   }
 
@@ -54,7 +61,14 @@ final class SecondBootstrapChecks {
 
   /** Whether a node still has data from before the second bootstrap. */
   boolean hasOldData(int node) {
+    if (hadOnlyFirstEntry[node] && leader != 0 && bootstrapId(node) == bootstrapId(leader)) {
+      hasOldData[node] = false;
+    }
     return hasOldData[node];
+  }
+
+  private long bootstrapId(int node) {
+    return scope.media(node).hardState().founding();
   }
 
   int leader() {
@@ -66,7 +80,7 @@ final class SecondBootstrapChecks {
     if (event.kind() != TraceEvent.Kind.BECOME_LEADER || event.term() <= term) {
       return;
     }
-    if (hasOldData[node] && !newGroupHasProgressed) {
+    if (hasOldData(node) && !newGroupHasProgressed) {
       // The second bootstrap was abandoned: the empty nodes now follow a node with old data.
       // Entries that this node lacks are lost.
       Arrays.fill(hasOldData, false);
@@ -91,7 +105,7 @@ final class SecondBootstrapChecks {
    * unknown.
    */
   void applied(int node, long index, long digest) {
-    if (!hasOldData[node]) {
+    if (!hasOldData(node)) {
       newGroupHasProgressed |= index > 1;
       Long expectedDigest = digest == 0 ? null : digests.putIfAbsent(index, digest);
       if (expectedDigest != null && expectedDigest != digest) {
