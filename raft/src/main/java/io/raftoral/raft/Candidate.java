@@ -132,15 +132,13 @@ final class Candidate implements Role {
 
   /**
    * A candidate without data bootstraps the group if it wins, which may need more than a majority.
+   * That includes one that has joined the first leader, but has received no entry from it.
    */
   private boolean satisfiesBootstrapPolicy() {
-    if (core.dataLossRecovery() == null) {
-      return true;
-    }
     return switch (core.founding().policy()) {
       case MAJORITY -> true;
-      case ALL -> isUnanimous();
-      case NEVER -> false;
+      case ALL -> core.log().lastIndex() > 0 || isUnanimous();
+      case NEVER -> core.dataLossRecovery() == null;
     };
   }
 

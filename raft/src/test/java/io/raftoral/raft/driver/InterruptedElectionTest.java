@@ -2,6 +2,7 @@ package io.raftoral.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.membership.ConfChange;
@@ -12,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests elections that stalled disks, power failures and lost messages interrupt. */
@@ -232,11 +234,14 @@ class InterruptedElectionTest {
     return message instanceof Message.AppendRequest || message instanceof Message.Heartbeat;
   }
 
-  @Test
-  void everyInterruptedBootstrapCompletesOnceTheFaultsEnd() {
+  @ParameterizedTest
+  @EnumSource(names = {"MAJORITY", "ALL"})
+  void everyInterruptedBootstrapCompletesOnceTheFaultsEnd(BootstrapPolicy policy) {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
-      TestCluster cluster = new TestCluster(3 + random.nextInt(3)).start();
+      TestCluster cluster = new TestCluster(3 + random.nextInt(3));
+      cluster.bootstrap = policy;
+      cluster.start();
       double leaderLoss = random.nextBoolean() ? 1 : 0.95;
       double otherLoss = random.nextDouble(0.6);
       cluster.lost =

@@ -2,6 +2,7 @@ package io.raftoral.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.message.Message;
 import java.util.ArrayList;
@@ -50,6 +51,20 @@ class StaleMemberTest {
     assertSurvivorIsSafe(run(scenario, 0));
   }
 
+  /** Under {@link BootstrapPolicy#ALL}, the first election needs the stale member's vote. */
+  static List<Scenario> unanimousScenarios() {
+    return scenarios().stream().filter(each -> each.contact != LastContact.NONE).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("unanimousScenarios")
+  void oneSurvivingDiskPreventsASecondGroupIfAllMembersMustBootstrap(Scenario scenario) {
+    TestCluster cluster = run(scenario, BootstrapPolicy.ALL, 0);
+
+    assertThat(cluster.node(STALE).machine().commands()).doesNotContain("new 0");
+    assertSurvivorIsSafe(cluster);
+  }
+
   @Test
   void runningVotersDoNotRelyOnTheirClocks() {
     assertSurvivorIsSafe(run(new Scenario(5, LastContact.FIRST_ENTRY, false, true), 60_000));
@@ -73,7 +88,13 @@ class StaleMemberTest {
   }
 
   private static TestCluster run(Scenario scenario, long survivorsClockAheadMs) {
+    return run(scenario, BootstrapPolicy.MAJORITY, survivorsClockAheadMs);
+  }
+
+  private static TestCluster run(
+      Scenario scenario, BootstrapPolicy policy, long survivorsClockAheadMs) {
     TestCluster cluster = new TestCluster(scenario.size);
+    cluster.bootstrap = policy;
     cluster.statesWriteThrough = true;
     if (scenario.compacts) {
       cluster.groups = config -> config.withCompaction(4, 1 << 20, 0);
