@@ -45,13 +45,13 @@ final class BootstrapVotes {
 
   /**
    * Returns whether this node may vote for a log of the given bootstrap. In case of doubt, it does
-   * so only if the candidate knows of no commit. Otherwise a majority has had the first entry, and
-   * does not need this node's vote.
+   * so only if the candidate knows of no commit. The stored time identifies the earliest vote.
    */
   boolean allowsVoteFor(long bootstrapId, long candidatesCommit) {
     if (ids.contains(bootstrapId)) {
       return BootstrapLineage.isExact(bootstrapId) || candidatesCommit == 0;
     }
-    return bootstrapId >= earliestForgotten && candidatesCommit == 0;
+    boolean isEarliest = bootstrapId <= BootstrapLineage.withVoteMark(earliestForgotten);
+    return bootstrapId >= earliestForgotten && (isEarliest || candidatesCommit == 0);
   }
 }

@@ -108,8 +108,9 @@ final class DataLossRecovery {
     if (candidatesLastIndex > 0 && eligible) {
       return true;
     }
-    // The entries of a rival bootstrap may not be durable, so they must not end this one.
-    noteLog(bootstrapping ? candidatesCommit : candidatesLastIndex);
+    // A rival bootstrap's blank first entry may not be durable, so it must not end this one. Any
+    // later entry may be an acknowledged write.
+    noteLog(bootstrapping && candidatesLastIndex == 1 ? candidatesCommit : candidatesLastIndex);
     return candidatesLastIndex == 0 && isBlank();
   }
 

@@ -61,7 +61,9 @@ final class Follower implements Role {
         if (follow(m.from(), m.commit(), !m.leaseless())) {
           core.elections().leaderRequestsGrace(m.graceTicks());
           core.commitTo(m.commit());
-          if (core.founding().number() == 0 && core.log().committed() > 0) {
+          // The ID must be known before a first snapshot, and after a crash during that snapshot.
+          if (core.log().lastIndex() == 0
+              || core.founding().number() == 0 && core.log().committed() > 0) {
             core.founding().learn(m.founding(), false);
           }
           core.send(new Message.HeartbeatResponse(core.id(), m.from(), core.term(), m.round()));

@@ -98,6 +98,28 @@ class InterruptedElectionTest {
     assertServes(cluster, "after the network has healed");
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, false", "1, true", "2, false", "2, true"})
+  void voterThatHasNotHeardFromTheFirstLeaderCompletesAQuorum(long failedNode, boolean restarts) {
+    TestCluster cluster = TestCluster.ofThree();
+    Node voter = cluster.node(3);
+    cluster.lost = m -> m.to() == voter.id && isFromLeader(m);
+    cluster.elect(1).propose("one");
+    cluster.ticks(5);
+    if (restarts) {
+      voter.crashAndRestart();
+    }
+    cluster.node(failedNode).crash();
+    cluster.ticks(TestCluster.ELECTION);
+
+    cluster.lost = _ -> false;
+    cluster.ticks(TestCluster.ELECTION);
+    cluster.elect().propose("two");
+    cluster.ticks(15);
+
+    assertThat(voter.machine().commands()).containsExactly("one", "two");
+  }
+
   /** A log store that was written for release 0.1.0 keeps no bootstrap ID. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

@@ -77,6 +77,42 @@ class StaleMemberTest {
     assertThat(cluster.node(SURVIVOR).failure).hasMessageContaining("lacks committed entry");
   }
 
+  @Test
+  void anAcknowledgedWriteEndsASecondBootstrapEvenIfItsHolderKnowsOfNoCommit() {
+    TestCluster cluster = TestCluster.ofThree();
+    Node holder = cluster.node(3);
+    cluster.lost = m -> m instanceof Message.AppendRequest || m instanceof Message.Heartbeat;
+    Node leader = cluster.elect(1);
+    leader.submit("old");
+    cluster.lost = m -> m.to() == 2 || m.to() == holder.id && reportsCommit(m);
+    cluster.ticks(5);
+    assertThat(leader.machine().commands()).containsExactly("old");
+    assertThat(holder.status().commit()).isZero();
+    holder.crash();
+    for (long id = 1; id < holder.id; id++) {
+      cluster.node(id).loseData();
+      cluster.node(id).start();
+    }
+    cluster.lost = Message.VoteResponse.class::isInstance;
+    cluster.ticks(TestCluster.ELECTION);
+
+    holder.start();
+    cluster.ticks(TestCluster.ELECTION);
+    cluster.lost = _ -> false;
+    cluster.ticks(3 * TestCluster.ELECTION);
+
+    assertThat(cluster.leader()).isNull();
+    assertThat(holder.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(2);
+  }
+
+  private static boolean reportsCommit(Message message) {
+    return switch (message) {
+      case Message.AppendRequest m -> m.commit() > 0;
+      case Message.Heartbeat m -> m.commit() > 0;
+      default -> false;
+    };
+  }
+
   private static void assertSurvivorIsSafe(TestCluster cluster) {
     Node survivor = cluster.node(SURVIVOR);
     assertThat(survivor.machine().commands()).containsExactly("old 0", "old 1");
