@@ -132,13 +132,18 @@ final class Candidate implements Role {
 
   /**
    * A candidate without data bootstraps the group if it wins, which may need more than a majority.
-   * That includes one that has joined the first leader, but has received no entry from it.
+   * That includes one that has joined the first leader, but has received no entry from it. Only
+   * nodes that can lose their data have a bootstrap ID.
    */
   private boolean satisfiesBootstrapPolicy() {
+    boolean mayLoseData = core.dataLossRecovery() != null || core.founding().number() != 0;
+    if (core.log().lastIndex() > 0 || !mayLoseData) {
+      return true;
+    }
     return switch (core.founding().policy()) {
       case MAJORITY -> true;
-      case ALL -> core.log().lastIndex() > 0 || isUnanimous();
-      case NEVER -> core.dataLossRecovery() == null;
+      case ALL -> isUnanimous();
+      case NEVER -> false;
     };
   }
 

@@ -171,13 +171,12 @@ final class Persistence implements LogStorage {
     if (stored.founding() == 0) {
       return HardState.foundedBy(nowMs);
     }
-    long mask = (1L << HardState.FOUNDING_BITS) - 1;
-    long randomBits = stored.founding() & mask;
-    // A node without a log, or one that is catching up, takes the ID from every leader's message.
-    boolean isFromLeader =
-        randomBits != 0 && randomBits != mask && (log.lastIndex() == 0 || stored.amnesic());
+    boolean hasVoteMark = Long.numberOfTrailingZeros(~stored.founding()) >= HardState.FOUNDING_BITS;
+    // A node that has no entries, or is catching up, stores its leader's ID before the snapshot.
+    boolean hasOwnEntries = !stored.amnesic() && log.lastIndex() > 0;
+    boolean isFromElection = stored.commit() == 0 && (hasVoteMark || hasOwnEntries);
     boolean isReplaced = !logMatchesState && applied.term() != log.term(log.lastIndex());
-    return stored.commit() == 0 && !isFromLeader && isReplaced ? 0 : stored.founding();
+    return isFromElection && isReplaced ? 0 : stored.founding();
   }
 
   /** An index beyond the log is from another log, or its entry was applied early and then lost. */

@@ -2,6 +2,7 @@ package io.raftoral.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.driver.TestCluster.Outcome;
@@ -14,6 +15,8 @@ import io.raftoral.raft.message.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests nodes that restart with an empty disk and their previous node ID.
@@ -289,6 +292,20 @@ class LostDataTest {
     cluster.elect();
     cluster.ticks(5);
     assertRecovered(cluster, rival);
+  }
+
+  @ParameterizedTest
+  @EnumSource(BootstrapPolicy.class)
+  void policyHasNoEffectIfNodesCannotLoseData(BootstrapPolicy policy) {
+    TestCluster cluster = new TestCluster(3);
+    cluster.bootstrap = policy;
+    cluster.groups = config -> config.withMayHaveLostData(false);
+    cluster.start().node(3).crash();
+
+    Node leader = cluster.elect();
+    leader.propose("one");
+
+    assertThat(leader.machine().commands()).containsExactly("one");
   }
 
   @Test

@@ -18,6 +18,8 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PersistenceTest {
   private final TestDisk.LogImage log = new TestDisk.LogImage();
@@ -41,6 +43,17 @@ class PersistenceTest {
     assertThat(bootstrapIdWithStateAt(0, 0)).isEqualTo(id);
 
     log.persisted(new LogWrite(1, new HardState(3, 1, 1, id), null, List.of(), true));
+    assertThat(bootstrapIdWithStateAt(5, 3)).isEqualTo(id);
+  }
+
+  /** A group from a release without IDs has an ID without random bits. */
+  @ParameterizedTest
+  @ValueSource(longs = {0, 7})
+  void keepsTheLeadersBootstrapIdAfterACrashDuringCatchUp(long randomBits) {
+    long id = HardState.foundedBy(1) | randomBits;
+    HardState state = new HardState(3, 0, 0, id).withAmnesia();
+    log.persisted(new LogWrite(1, state, null, List.of(), true));
+
     assertThat(bootstrapIdWithStateAt(5, 3)).isEqualTo(id);
   }
 

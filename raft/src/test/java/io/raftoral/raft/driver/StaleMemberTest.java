@@ -10,6 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -63,6 +64,28 @@ class StaleMemberTest {
 
     assertThat(cluster.node(STALE).machine().commands()).doesNotContain("new 0");
     assertSurvivorIsSafe(cluster);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MAJORITY", "ALL"})
+  void aMemberWithoutALogIsNotElectedWhileItMustNotBootstrap(BootstrapPolicy othersPolicy) {
+    TestCluster cluster = new TestCluster(3);
+    cluster.bootstrap = othersPolicy;
+    cluster.lost = message -> message.to() == STALE && !arrives(message, LastContact.HEARTBEAT);
+    cluster.start().elect(SURVIVOR).propose("old");
+    cluster.node(SURVIVOR).crash();
+    cluster.node(FIRST_WIPED).loseData();
+    cluster.node(FIRST_WIPED).start();
+    cluster.node(STALE).neverBootstraps = true;
+
+    cluster.lost = message -> message instanceof Message.PreVoteRequest && message.from() != STALE;
+    cluster.ticks(3 * TestCluster.ELECTION);
+    assertThat(cluster.leader()).isNull();
+
+    cluster.lost = _ -> false;
+    cluster.node(SURVIVOR).start();
+    cluster.ticks(3 * TestCluster.ELECTION);
+    assertThat(cluster.node(STALE).machine().commands()).containsExactly("old");
   }
 
   @Test

@@ -239,6 +239,9 @@ final class TestCluster {
     /** While true, the node's driver loop does not run. */
     boolean paused;
 
+    /** Overrides the cluster's policy, as a server does while it listens for an existing group. */
+    boolean neverBootstraps;
+
     long nanos;
 
     /** The offset of the wall clock from the monotonic clock. */
@@ -269,7 +272,7 @@ final class TestCluster {
                 group,
                 groups.apply(GroupConfig.of(raft, members, random)),
                 machine,
-                () -> bootstrap));
+                () -> neverBootstraps ? BootstrapPolicy.NEVER : bootstrap));
       }
       running = true;
     }
