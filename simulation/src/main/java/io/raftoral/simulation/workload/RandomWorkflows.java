@@ -120,6 +120,14 @@ public final class RandomWorkflows implements EngineWorkload {
   /** Whether most effects outlast elections, until the cluster is healed. */
   private boolean hasSlowEffects;
 
+  /**
+   * The smallest {@code idleMs} that a process may draw, which also spaces its sweeps for idle
+   * runs. A run cannot sleep while its permit request is refused, and every sweep proposes its
+   * sleep again. If the runs of a {@link QueueClient} can fill a node's proposal limit that way,
+   * frequent sweeps starve their requests.
+   */
+  private final long minIdleMs;
+
   /** Whether this is the {@code owners} profile. */
   private final boolean isOwnersProfile;
 
@@ -204,6 +212,8 @@ public final class RandomWorkflows implements EngineWorkload {
         new PoisonEffects(
             world, cluster, marks, !isOwnersProfile && !isQueuesProfile && deployments == null);
     this.hasSlowEffects = isOwnersProfile || !isQueuesProfile && policy.chance(0.3);
+    this.minIdleMs =
+        !isQueuesProfile && plan.workload().queued() >= cluster.maxProposals() ? 100 : 0;
     this.retentionMs = plan.workload().retentionMs();
     this.finishedRuns = new FinishedRunLedger(cluster::violated, retentionMs);
     this.upgrade = new RollingUpgrade(world, cluster, marks, edition);
@@ -564,7 +574,7 @@ public final class RandomWorkflows implements EngineWorkload {
    */
   private EngineConfig.Sleep sleep(SimRandom nodeRandom) {
     return new EngineConfig.Sleep(
-        nodeRandom.pick(0L, 100L, isQueuesProfile ? 400L : 10_000L),
+        nodeRandom.pick(minIdleMs, 100L, isQueuesProfile ? 400L : 10_000L),
         nodeRandom.pick(1L, 400L, isQueuesProfile ? 400L : 60_000L));
   }
 

@@ -311,6 +311,11 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   }
 
   @Override
+  public int maxProposals() {
+    return configs.limits().maxProposals();
+  }
+
+  @Override
   public boolean pausedSince(int node, long nanos) {
     return nodes[node].pausedUntilNanos > nanos;
   }

@@ -43,6 +43,9 @@ public interface WorkflowCluster {
   /** The nodes' election timeout. */
   long electionTimeoutMs();
 
+  /** The number of pending proposals at which a node refuses further ones. */
+  int maxProposals();
+
   /** For how long the cluster has had no fault and no backlog; 0 if it has one. */
   long responsiveMs();
 
