@@ -18,6 +18,10 @@ public enum BootstrapPolicy {
    */
   ALL,
 
-  /** The node never helps to create a cluster, and waits for the leader of an existing one. */
+  /**
+   * The node never creates a cluster, and waits for the leader of an existing one. Set it on every
+   * member: one that has joined the first leader, but has received no entry, may still vote for an
+   * empty member with another policy.
+   */
   NEVER
 }

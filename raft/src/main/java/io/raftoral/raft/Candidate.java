@@ -132,8 +132,8 @@ final class Candidate implements Role {
 
   /**
    * A candidate without data bootstraps the group if it wins, which may need more than a majority.
-   * That includes one that has joined the first leader, but has received no entry from it. Only
-   * nodes that can lose their data have a bootstrap ID.
+   * That includes one that has joined the first leader, but has received no entry from it. A group
+   * has a bootstrap ID only if some of its nodes can lose their data.
    */
   private boolean satisfiesBootstrapPolicy() {
     boolean mayLoseData = core.dataLossRecovery() != null || core.founding().number() != 0;

@@ -247,8 +247,9 @@ public final class RawNode {
    * Sets how this node treats a bootstrap of its group. The settings are not persisted, and may
    * change at any time.
    *
-   * @param policy applies while this node has no log, if it is {@linkplain HardState#amnesic()
-   *     amnesic} or has a bootstrap ID; {@link BootstrapPolicy#MAJORITY} by default
+   * @param policy applies while this node is {@linkplain HardState#amnesic() amnesic} and has no
+   *     log, and to its own candidacy while it has a bootstrap ID but no log; {@link
+   *     BootstrapPolicy#MAJORITY} by default
    * @param membersChanged whether the members differ from the initial ones. A node with data then
    *     ignores the leader of a later bootstrap instead of stopping, because its own group may
    *     still have a quorum
