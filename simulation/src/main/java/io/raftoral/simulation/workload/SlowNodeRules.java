@@ -1,5 +1,6 @@
 package io.raftoral.simulation.workload;
 
+import io.raftoral.raft.message.Message;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan;
@@ -8,6 +9,7 @@ import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.owners.SlowNodes;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,11 +25,19 @@ final class SlowNodeRules {
   /** The time in which every node learns of a change. */
   private static final long SPREAD_MS = 6_000;
 
+  /** Covers the interval between checks, and a new leader's first decision reaching its peers. */
+  private static final long NEW_LEADER_MS = 3_000;
+
   private final WorkflowCluster cluster;
   private final SimPlan plan;
   private final boolean enabled;
   private final List<Sickness> sicknesses;
   private final Set<String> everAside = new TreeSet<>();
+
+  /**
+   * When a node last had no leader. Only a leader readmits a node, and votes may split repeatedly.
+   */
+  private final Map<Integer, Long> leaderlessMs = new HashMap<>();
 
   /** A fault that the detector should notice; {@code node} is 0 if it follows a role. */
   private record Sickness(Fault fault, int node, String cause, long ms) {
@@ -78,6 +88,10 @@ final class SlowNodeRules {
                             && nowMs > each.atMs() + SPREAD_MS
                             && nowMs < endMs(each))
                 .count();
+    if (engine.leadership().role().leader() == Message.NOBODY) {
+      leaderlessMs.put(node, nowMs);
+    }
+    boolean awaitsLeader = nowMs < leaderlessMs.getOrDefault(node, 0L) + NEW_LEADER_MS;
     boolean hasPartitions = plan.faults().stream().anyMatch(Fault.Partition.class::isInstance);
     require(
         node,
@@ -87,7 +101,7 @@ final class SlowNodeRules {
     require(
         node,
         view,
-        aside.isEmpty() || up - 1 > plan.nodes() / 2,
+        aside.isEmpty() || awaitsLeader || up - 1 > plan.nodes() / 2,
         "no node to be aside unless the others are a majority");
     require(
         node,
