@@ -20,8 +20,8 @@ public enum BootstrapPolicy {
 
   /**
    * The node never creates a cluster, and waits for the leader of an existing one. Set it on every
-   * member: one that has joined the first leader, but has received no entry, may still vote for an
-   * empty member with another policy.
+   * member: a node with this policy that has joined the first leader, but has received no entry,
+   * may still vote for an empty member with another policy.
    */
   NEVER
 }
