@@ -37,8 +37,8 @@ import io.raftoral.raft.message.Message;
  *
  * <p>An ID consists of a time and random bits; see {@link HardState}, which calls it {@code
  * founding}. It is <em>exact</em> if its random bits are not 0. Otherwise it is only an upper bound
- * on the time of the bootstrap. Random bits that are all 1 are reserved as the <em>vote mark</em>,
- * which a node stores from its vote in a bootstrap election until it joins a leader.
+ * on the time of the bootstrap. A candidate takes the random bits of the ID that it last voted for,
+ * with a later time. Such IDs form a <em>series</em>.
  */
 final class BootstrapLineage {
   private static final long RANDOM_BITS_MASK = (1L << HardState.FOUNDING_BITS) - 1;
@@ -71,10 +71,10 @@ final class BootstrapLineage {
    *
    * @param random supplies the ID's random bits if this node bootstraps the group
    */
-  BootstrapLineage(RaftCore core, HardState stored, long random) {
+  BootstrapLineage(RaftCore core, long bootstrapId, long random) {
     this.core = core;
-    this.bootstrapId = stored.amnesic() ? withoutVoteMark(stored.founding()) : stored.founding();
-    this.randomBits = Math.clamp(random & RANDOM_BITS_MASK, 1, RANDOM_BITS_MASK - 1);
+    this.bootstrapId = bootstrapId;
+    this.randomBits = Math.max(1, series(random));
     this.lastContactTick = Long.MIN_VALUE / 2;
   }
 
@@ -111,9 +111,13 @@ final class BootstrapLineage {
       return;
     }
     long timeMs = millis(bootstrapId);
-    if (core.term() > 0) {
+    if (isExact(bootstrapId)) {
+      // Candidates whose clocks are behind must not all choose the same time.
+      bootstrapId =
+          HardState.foundedBy(nowMs > timeMs ? nowMs : timeMs + randomBits) | series(bootstrapId);
+    } else if (core.term() > 0) {
       bootstrapId = HardState.foundedBy(Math.max(nowMs, timeMs + 1)) | randomBits;
-    } else if (!isExact(bootstrapId)) {
+    } else {
       bootstrapId = HardState.foundedBy(nowMs - timeMs > STARTUP_MS ? nowMs : timeMs) | randomBits;
     }
   }
@@ -199,8 +203,8 @@ final class BootstrapLineage {
   }
 
   /**
-   * Stops a node whose leader has committed another entry at a committed index. Restarted voters
-   * can mistake the original bootstrap for one of their own; see {@link BootstrapVotes}.
+   * Stops a node whose leader has committed another entry at a committed index. With a wrong clock,
+   * voters can take the original bootstrap for a later one; see {@link BootstrapVotes}.
    *
    * @throws RaftInvariantViolation if this node must stop
    */
@@ -277,23 +281,14 @@ final class BootstrapLineage {
   }
 
   static boolean isExact(long bootstrapId) {
-    return (bootstrapId & RANDOM_BITS_MASK) != 0;
+    return series(bootstrapId) != 0;
   }
 
-  static boolean hasVoteMark(long bootstrapId) {
-    return (bootstrapId & RANDOM_BITS_MASK) == RANDOM_BITS_MASK;
+  static long series(long bootstrapId) {
+    return bootstrapId & RANDOM_BITS_MASK;
   }
 
-  static long withVoteMark(long bootstrapId) {
-    return bootstrapId | RANDOM_BITS_MASK;
-  }
-
-  /** Reduces a marked ID to its time, a lower bound on the bootstraps that the node voted for. */
-  static long withoutVoteMark(long bootstrapId) {
-    return hasVoteMark(bootstrapId) ? bootstrapId & ~RANDOM_BITS_MASK : bootstrapId;
-  }
-
-  private static long millis(long bootstrapId) {
+  static long millis(long bootstrapId) {
     return bootstrapId >>> HardState.FOUNDING_BITS;
   }
 }

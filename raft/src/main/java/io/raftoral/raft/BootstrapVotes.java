@@ -1,57 +1,96 @@
 package io.raftoral.raft;
 
-import java.util.LinkedHashSet;
-import java.util.Set;
+import static io.raftoral.raft.message.HardState.FOUNDING_BITS;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * The bootstraps that a node without data has voted for. Any of them may have been won, and the
  * winner's first entry then prevents all others, so the node must be able to vote for that log
  * again. It must not vote for a log from before its data loss, which may lack committed entries.
  *
- * <p>The hard state has room for only one ID, so a restarted node knows only the earliest.
+ * <p>IDs with the same random bits form a {@linkplain BootstrapLineage series}. A vote for one ID
+ * covers the later IDs of its series, because they too were chosen after the data loss.
+ *
+ * <p>The hard state has room for the two latest series, in place of the bootstrap ID:
+ *
+ * <pre>
+ * bit 62       1, which no bootstrap ID has
+ * bits 28-61   a lower bound on the times in both series, in units of 256 ms
+ * bits 14-27   the previous series, or 0
+ * bits 0-13    the latest series
+ * </pre>
+ *
+ * <p>In a group of three, at most one other series can follow the winner's.
  */
 final class BootstrapVotes {
-  private static final int MAX_IDS = 1024;
-  private static final long NONE = Long.MAX_VALUE;
+  private static final long MARK = 1L << 62;
+  private static final int TIME_SHIFT = 2 * FOUNDING_BITS;
+  private static final int TIME_UNIT_BITS = 8;
+  private static final long MAX_TIME = (MARK - 1) >>> TIME_SHIFT;
 
-  private final Set<Long> ids = new LinkedHashSet<>();
-  private long earliest = NONE;
+  /** The time of the earliest vote in each series, ordered by the series' latest vote. */
+  private final SequencedMap<Long, Long> earliestMs = new LinkedHashMap<>();
 
-  /** A lower bound on the IDs that this node has voted for, but no longer knows. */
-  private long earliestForgotten = NONE;
+  private long stored;
 
-  /** Restores the stored lower bound after a restart. */
-  void restore(long lowerBound) {
-    earliest = lowerBound;
-    earliestForgotten = lowerBound;
-  }
-
-  /** Records a vote. The ID is 0 if the candidate has none. */
-  void add(long bootstrapId) {
-    if (ids.size() == MAX_IDS) {
-      ids.clear();
-      earliestForgotten = earliest;
-    }
-    ids.add(bootstrapId);
-    if (bootstrapId != 0) {
-      earliest = Math.min(earliest, bootstrapId);
-    }
-  }
-
-  /** Returns a lower bound on the IDs, or {@link Long#MAX_VALUE} if there are none. */
-  long earliest() {
-    return earliest;
+  /** Returns whether a value from the hard state of a node without data is a record of votes. */
+  static boolean isRecord(long stored) {
+    return stored >= MARK;
   }
 
   /**
-   * Returns whether this node may vote for a log of the given bootstrap. In case of doubt, it does
-   * so only if the candidate knows of no commit. The stored time identifies the earliest vote.
+   * Returns a value that is no record of votes. An older release may have bootstrapped the group
+   * with such a record as its ID.
    */
-  boolean allowsVoteFor(long bootstrapId, long candidatesCommit) {
-    if (ids.contains(bootstrapId)) {
-      return BootstrapLineage.isExact(bootstrapId) || candidatesCommit == 0;
+  static long unmarked(long bootstrapId) {
+    return bootstrapId & ~MARK;
+  }
+
+  /** Returns the earliest ID in the latest series of a record. */
+  static long latestOf(long record) {
+    return millisOf(record) << FOUNDING_BITS | BootstrapLineage.series(record);
+  }
+
+  private static long millisOf(long record) {
+    return unmarked(record) >>> TIME_SHIFT << TIME_UNIT_BITS;
+  }
+
+  /** Restores the votes from their record after a restart. */
+  void restore(long record) {
+    add(millisOf(record) << FOUNDING_BITS | BootstrapLineage.series(record >>> FOUNDING_BITS));
+    add(latestOf(record));
+  }
+
+  /** Records a vote. An inexact ID identifies no bootstrap, and is ignored. */
+  void add(long bootstrapId) {
+    if (!BootstrapLineage.isExact(bootstrapId)) {
+      return;
     }
-    boolean isEarliest = bootstrapId <= BootstrapLineage.withVoteMark(earliestForgotten);
-    return bootstrapId >= earliestForgotten && (isEarliest || candidatesCommit == 0);
+    long series = BootstrapLineage.series(bootstrapId);
+    Long earlierMs = earliestMs.remove(series);
+    long ms = BootstrapLineage.millis(bootstrapId);
+    ms = earlierMs == null ? ms : Math.min(ms, earlierMs);
+    Map.Entry<Long, Long> previous = earliestMs.lastEntry();
+    earliestMs.put(series, ms);
+    long boundMs = previous == null ? ms : Math.min(ms, previous.getValue());
+    stored =
+        MARK
+            | Math.min(boundMs >>> TIME_UNIT_BITS, MAX_TIME) << TIME_SHIFT
+            | (previous == null ? 0 : previous.getKey()) << FOUNDING_BITS
+            | series;
+  }
+
+  /** Returns the record to store, or 0 if there are no votes. */
+  long record() {
+    return stored;
+  }
+
+  /** Returns whether this node may vote for a log of the given bootstrap. */
+  boolean allowsVoteFor(long bootstrapId) {
+    Long ms = earliestMs.get(BootstrapLineage.series(bootstrapId));
+    return ms != null && BootstrapLineage.millis(bootstrapId) >= ms;
   }
 }

@@ -63,28 +63,32 @@ final class DataLossRecovery {
 
   DataLossRecovery(RaftCore core, long storedBootstrapId) {
     this.core = core;
-    if (BootstrapLineage.hasVoteMark(storedBootstrapId)) {
-      bootstrapping = core.log().lastIndex() == 0;
-      bootstrapVotes.restore(BootstrapLineage.withoutVoteMark(storedBootstrapId));
+    if (core.log().lastIndex() == 0 && BootstrapVotes.isRecord(storedBootstrapId)) {
+      bootstrapping = true;
+      bootstrapVotes.restore(storedBootstrapId);
+      core.founding().learn(BootstrapVotes.latestOf(storedBootstrapId), true);
     } else {
       peerHasData = BootstrapLineage.isExact(storedBootstrapId); // A leader has sent that ID.
     }
   }
 
-  /** Records a vote for a candidate without a log, which may be this node. */
-  void noteBootstrapVote() {
-    bootstrapping = true;
-    bootstrapVotes.add(core.founding().number());
+  /** Records a vote, which may be for this node. The candidate's bootstrap ID is now its own. */
+  void noteVote(long candidatesLastIndex) {
+    bootstrapping |= candidatesLastIndex == 0;
+    if (bootstrapping) {
+      bootstrapVotes.add(core.founding().number());
+    }
   }
 
-  /** Returns the bootstrap ID to persist, which has the vote mark only during a bootstrap. */
+  /** Returns the bootstrap ID to persist or, during a bootstrap, the record of the votes. */
   long storedBootstrapId() {
     long id = core.founding().number();
-    if (bootstrapping && id != 0) {
-      return BootstrapLineage.withVoteMark(Math.min(id, bootstrapVotes.earliest()));
+    if (core.log().lastIndex() > 0) {
+      return id;
     }
-    // An older release may have chosen the mark as the group's random bits.
-    return BootstrapLineage.withoutVoteMark(id);
+    return bootstrapping && bootstrapVotes.record() != 0
+        ? bootstrapVotes.record()
+        : BootstrapVotes.unmarked(id);
   }
 
   /** Returns whether this node may help to bootstrap the group. */
@@ -100,11 +104,11 @@ final class DataLossRecovery {
    */
   boolean allowsVoteFor(
       long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
-    boolean sameBootstrap = core.founding().isOwn(bootstrapId);
     boolean eligible =
         bootstrapping
-            ? sameBootstrap || bootstrapVotes.allowsVoteFor(bootstrapId, candidatesCommit)
-            : sameBootstrap && includesReadmission(candidatesLastIndex, candidatesLastTerm);
+            ? bootstrapVotes.allowsVoteFor(bootstrapId)
+            : core.founding().isOwn(bootstrapId)
+                && includesReadmission(candidatesLastIndex, candidatesLastTerm);
     if (candidatesLastIndex > 0 && eligible) {
       return true;
     }

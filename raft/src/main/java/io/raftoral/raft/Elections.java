@@ -310,7 +310,7 @@ final class Elections {
   void campaign(boolean transfer) {
     if (core.log().lastIndex() == 0) {
       core.founding().begin();
-      noteBootstrapVote();
+      noteVote(0);
     }
     core.becomeCandidate();
     long lastIndex = core.log().lastIndex();
@@ -393,9 +393,7 @@ final class Elections {
       if (core.dataLossRecovery() != null) {
         core.founding().learn(request.founding(), true);
       }
-      if (request.lastIndex() == 0) {
-        noteBootstrapVote();
-      }
+      noteVote(request.lastIndex());
       core.send(
           new Message.VoteResponse(
               core.id(), request.from(), core.term(), true, 0, 0, quietTicks()));
@@ -449,10 +447,10 @@ final class Elections {
     yieldUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
   }
 
-  private void noteBootstrapVote() {
+  private void noteVote(long candidatesLastIndex) {
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     if (dataLossRecovery != null) {
-      dataLossRecovery.noteBootstrapVote();
+      dataLossRecovery.noteVote(candidatesLastIndex);
     }
   }
 

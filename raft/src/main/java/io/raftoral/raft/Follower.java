@@ -61,10 +61,8 @@ final class Follower implements Role {
         if (follow(m.from(), m.commit(), !m.leaseless())) {
           core.elections().leaderRequestsGrace(m.graceTicks());
           core.commitTo(m.commit());
-          // The ID must be known before a first snapshot, and after a crash during that snapshot.
-          if (core.log().lastIndex() == 0
-              || core.founding().number() == 0 && core.log().committed() > 0) {
-            core.founding().learn(m.founding(), false);
+          if (core.log().lastIndex() == 0) {
+            core.founding().learn(m.founding(), false); // A snapshot may follow.
           }
           core.send(new Message.HeartbeatResponse(core.id(), m.from(), core.term(), m.round()));
           finishRecoveryIfCaughtUp();

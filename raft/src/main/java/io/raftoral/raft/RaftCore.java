@@ -64,8 +64,6 @@ final class RaftCore {
             config.appliedIndex(),
             config.maxCommittedSizePerReadyBytes(),
             config.asyncStorage());
-    this.dataLossRecovery =
-        hardState.amnesic() ? new DataLossRecovery(this, hardState.founding()) : null;
     // A new node, or one that is recovering from data loss and has no log, has no record of
     // having confirmed a lease, so it does not count as restarted.
     boolean restarted =
@@ -79,7 +77,9 @@ final class RaftCore {
     }
     // Start at a random ticket, so that responses from before a restart do not match new reads.
     this.readTicket = random.nextLong() >>> 1;
-    this.founding = new BootstrapLineage(this, hardState, readTicket);
+    this.founding = new BootstrapLineage(this, hardState.founding(), readTicket);
+    this.dataLossRecovery =
+        hardState.amnesic() ? new DataLossRecovery(this, hardState.founding()) : null;
     this.role = new Follower(this, Message.NOBODY);
     if (log.lastTerm() > term && log.lastIndex() >= log.firstIndex()) {
       throw violation(

@@ -589,6 +589,7 @@ final class GroupLoop {
     }
     soleVoter = isSoleVoter(metadata.confState());
     receiver.install(
+        persistence,
         applyQueue,
         () -> {
           persistence.restored(metadata.index());

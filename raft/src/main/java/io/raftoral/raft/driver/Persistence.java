@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A Ready with a snapshot, and all after it, wait until the state machine has durably
- *       installed the snapshot. Otherwise a crash could leave neither the log nor the state.
+ *       installed the snapshot. Otherwise a crash could leave neither the log nor the state. A
+ *       first snapshot's bootstrap ID is {@linkplain #beforeInstall written} even earlier.
  *   <li>A Ready that changes only the commit index needs no write of its own. The index is included
  *       in the next write, or written without a sync at a later tick.
  *   <li>A Ready that writes nothing, but whose messages must follow earlier writes, is attached to
@@ -60,6 +61,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 final class Persistence implements LogStorage {
+  /** An exact bootstrap ID that is earlier than every real one. */
+  private static final long UNKNOWN_RIVAL = 1;
+
   private final long node;
   private final long group;
   private final long maxWriteBytes;
@@ -79,6 +83,9 @@ final class Persistence implements LogStorage {
 
   /** The write that resets the log, until it is submitted. */
   private @Nullable LogWrite restartWrite;
+
+  /** The snapshot whose bootstrap ID must be written first, until that write is submitted. */
+  private @Nullable PendingInstall pendingInstall;
 
   private final Deque<Ready> waiting = new ArrayDeque<>();
   private final Deque<Part> inFlight = new ArrayDeque<>();
@@ -146,9 +153,9 @@ final class Persistence implements LogStorage {
             Math.max(
                 Math.max(stored.commit(), applied.index()),
                 logMatchesState ? indexIfInLog(log, previouslyApplied) : 0),
-            mayHaveLostData
-                ? recoverBootstrapId(log, applied, logMatchesState, nowMs)
-                : stored.founding());
+            mayHaveLostData && stored.founding() == 0
+                ? HardState.foundedBy(nowMs)
+                : recoverBootstrapId(log, logMatchesState));
     this.hardState = stored.amnesic() ? recoveredState.withAmnesia() : recoveredState;
     this.confState = applied.index() == 0 ? initialMembers : applied.confState();
     this.restart = logMatchesState ? null : applied;
@@ -160,23 +167,13 @@ final class Persistence implements LogStorage {
     this.newest = hardState;
   }
 
-  /**
-   * Returns the bootstrap ID to start with. After a crash between writing the first snapshot's
-   * state and its log, the stored ID may be that of an election whose winner committed nothing. The
-   * ID is then unknown until the leader sends it.
-   */
-  private static long recoverBootstrapId(
-      GroupLog log, SnapshotMetadata applied, boolean logMatchesState, long nowMs) {
-    HardState stored = log.hardState();
-    if (stored.founding() == 0) {
-      return HardState.foundedBy(nowMs);
+  /** Returns the bootstrap ID to start with; see {@link #beforeInstall}. */
+  private static long recoverBootstrapId(GroupLog log, boolean logMatchesState) {
+    long stored = log.hardState().founding();
+    if (stored >= 0 || log.hardState().commit() > 0) {
+      return stored;
     }
-    boolean hasVoteMark = Long.numberOfTrailingZeros(~stored.founding()) >= HardState.FOUNDING_BITS;
-    // A node that has no entries, or is catching up, stores its leader's ID before the snapshot.
-    boolean hasOwnEntries = !stored.amnesic() && log.lastIndex() > 0;
-    boolean isFromElection = stored.commit() == 0 && (hasVoteMark || hasOwnEntries);
-    boolean isReplaced = !logMatchesState && applied.term() != log.term(log.lastIndex());
-    return isFromElection && isReplaced ? 0 : stored.founding();
+    return logMatchesState && log.lastIndex() > 0 ? UNKNOWN_RIVAL : ~stored;
   }
 
   /** An index beyond the log is from another log, or its entry was applied early and then lost. */
@@ -266,6 +263,22 @@ final class Persistence implements LogStorage {
     return ready.mustSync() || !ready.entries().isEmpty() || ready.snapshot() != null;
   }
 
+  /**
+   * Runs {@code install} once a crash can no longer leave a snapshot's state with another bootstrap
+   * ID. A node that knows of no commit may have the ID of a rival election. It first stores the
+   * complement of the snapshot's ID, which tells recovery that the ID applies to the snapshot, but
+   * not to any entries that the log still has.
+   */
+  void beforeInstall(long bootstrapId, Runnable install) {
+    HardState durable = log.hardState();
+    boolean isStored = durable.commit() > 0 || durable.founding() == bootstrapId && isIdle();
+    if (isStored || !isExact(bootstrapId)) {
+      install.run();
+    } else {
+      pendingInstall = new PendingInstall(bootstrapId, install);
+    }
+  }
+
   /** The state machine holds the snapshot at {@code index} durably. */
   void restored(long index) {
     restoredIndex = index;
@@ -277,14 +290,16 @@ final class Persistence implements LogStorage {
       return true;
     }
     Ready first = waiting.peekFirst();
-    return first != null && !isHeldBack(first);
+    return first != null && (!isHeldBack(first) || pendingInstall != null);
   }
 
   /** Returns the log's bootstrap ID, or 0 if only an upper bound on its time is known. */
   long exactBootstrapId() {
-    return Long.numberOfTrailingZeros(newest.founding()) < HardState.FOUNDING_BITS
-        ? newest.founding()
-        : 0;
+    return isExact(newest.founding()) ? newest.founding() : 0;
+  }
+
+  private static boolean isExact(long bootstrapId) {
+    return Long.numberOfTrailingZeros(bootstrapId) < HardState.FOUNDING_BITS;
   }
 
   /** Returns whether no write is queued or in flight. */
@@ -298,12 +313,18 @@ final class Persistence implements LogStorage {
    */
   Part next() {
     Part part;
-    if (restartWrite == null) {
-      part = merge();
-    } else {
+    if (restartWrite != null) {
       part = new Part(restartWrite, 0, new ArrayList<>());
       restartWrite = null;
       written = newest;
+    } else if (pendingInstall != null && waiting.getFirst().snapshot() != null) {
+      long id = pendingInstall.bootstrapId;
+      written = newest.commit() > 0 || newest.founding() == id ? newest : newest.withFounding(~id);
+      part = new Part(new LogWrite(group, written, null, List.of(), true), 0, new ArrayList<>());
+      part.install = pendingInstall.install;
+      pendingInstall = null;
+    } else {
+      part = merge();
     }
     inFlight.add(part);
     return part;
@@ -331,6 +352,9 @@ final class Persistence implements LogStorage {
     Part part = inFlight.remove();
     log.persisted(part.write);
     restart = null;
+    if (part.install != null) {
+      part.install.run();
+    }
     return part;
   }
 
@@ -407,6 +431,8 @@ final class Persistence implements LogStorage {
     return bytes;
   }
 
+  private record PendingInstall(long bootstrapId, Runnable install) {}
+
   /** One group's part of a write, with the messages to send once it is durable. */
   static final class Part {
     final LogWrite write;
@@ -414,6 +440,9 @@ final class Persistence implements LogStorage {
 
     /** The number of the newest Ready in this write, or 0 if there is none. */
     long number;
+
+    /** Starts the installation of a snapshot that waits for this write. */
+    private @Nullable Runnable install;
 
     Part(LogWrite write, long number, List<Message> messages) {
       this.write = write;

@@ -229,15 +229,16 @@ final class SnapshotReceiver {
    * Installs the snapshot that the core has accepted. Runs {@code installed} on the loop once the
    * state is durable.
    */
-  void install(ApplyQueue applyQueue, Runnable installed) {
+  void install(Persistence persistence, ApplyQueue applyQueue, Runnable installed) {
     stage = Stage.INSTALLING;
     SnapshotStaging complete = Objects.requireNonNull(staging);
-    applyQueue.task(
-        "the installation of the snapshot at index " + metadata.index(),
+    Runnable restore =
         () -> {
           machine.restore(complete);
           driver.inbox.call(group, installed);
-        });
+        };
+    String name = "the installation of the snapshot at index " + metadata.index();
+    persistence.beforeInstall(announcement.founding(), () -> applyQueue.task(name, restore));
   }
 
   /**

@@ -18,8 +18,8 @@ package io.raftoral.raft.message;
  * @param founding the bootstrap ID, which identifies the bootstrap of the group that the log
  *     descends from, or 0 if it is unknown. It consists of the bootstrap time in milliseconds since
  *     the Unix epoch, followed by {@link #FOUNDING_BITS} random bits. If those bits are 0, the time
- *     is only an upper bound. They are all 1 while the node awaits the result of a bootstrap
- *     election, and the time is then that of the earliest bootstrap that it has voted for
+ *     is only an upper bound. A node that awaits the result of a bootstrap election or its first
+ *     snapshot may store another value here, so a log store must keep all 64 bits
  */
 public record HardState(long term, long vote, long commit, long founding) {
   /** The number of random bits in a bootstrap ID. */

@@ -11,27 +11,37 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A member that has received no append crashes between writing its first snapshot's state and its
- * log. It must still tell its own group from a later one.
+ * A member that knows of no commit crashes between writing its first snapshot's state and its log.
+ * It must still tell its own group from a later one.
  */
 @Timeout(60)
 class FirstSnapshotCrashTest {
   private static final long MEMBER = 3;
   private static final List<String> COMMANDS = List.of("a", "b", "c", "d", "e", "f");
 
+  /** The member's part in the bootstrap. */
+  enum Past {
+    ABSENT,
+    VOTED,
+    /** It has the group's first entry, whose term precedes the snapshot's. */
+    FIRST_ENTRY,
+    /** It won an earlier election, but replicated nothing. */
+    RIVAL_ENTRY
+  }
+
   /**
    * A history of the member.
    *
-   * @param voted whether it took part in the first election
-   * @param idleTicks how long all nodes ran before that election
+   * @param idleTicks how long all nodes ran before the first election
    */
-  record Scenario(boolean voted, int idleTicks) {}
+  record Scenario(Past past, int idleTicks) {}
 
   static List<Scenario> scenarios() {
     List<Scenario> scenarios = new ArrayList<>();
     for (int idleTicks : List.of(0, 20, 200)) {
-      scenarios.add(new Scenario(false, idleTicks));
-      scenarios.add(new Scenario(true, idleTicks));
+      for (Past past : Past.values()) {
+        scenarios.add(new Scenario(past, idleTicks));
+      }
     }
     return scenarios;
   }
@@ -80,25 +90,43 @@ class FirstSnapshotCrashTest {
     cluster.lost = _ -> true;
     cluster.start().ticks(scenario.idleTicks);
     Node member = cluster.node(MEMBER);
-    member.isolated = !scenario.voted;
-    cluster.lost = m -> m.to() == MEMBER && m instanceof Message.AppendRequest;
+    if (scenario.past == Past.RIVAL_ENTRY) {
+      cluster.lost = m -> m instanceof Message.AppendRequest || m instanceof Message.Heartbeat;
+      cluster.elect(MEMBER);
+    }
+    member.isolated = scenario.past == Past.ABSENT || scenario.past == Past.RIVAL_ENTRY;
+    boolean getsEntry = scenario.past == Past.FIRST_ENTRY;
+    cluster.lost =
+        message ->
+            message.to() == MEMBER
+                && switch (message) {
+                  case Message.AppendRequest m -> !getsEntry || m.commit() > 0;
+                  case Message.Heartbeat _ -> getsEntry;
+                  default -> false;
+                };
     Node leader = cluster.elect(1);
-    member.isolated = false;
+    member.isolated = scenario.past == Past.RIVAL_ENTRY;
     cluster.ticks(5);
 
     member.isolated = true;
+    if (getsEntry) {
+      leader.crashAndRestart();
+      leader = cluster.elect();
+    }
     for (String command : COMMANDS) {
       leader.propose(command);
       cluster.ticks(5);
     }
     member.isolated = false;
+    cluster.lost = m -> m.to() == MEMBER && m instanceof Message.AppendRequest;
     for (int steps = 0; member.machine().commands().isEmpty(); steps++) {
       assertThat(steps).isLessThan(50 * TestCluster.ELECTION);
       if (!cluster.tryStep()) {
         cluster.all().forEach(Node::tick);
       }
     }
-    assertThat(member.disk.image(TestCluster.GROUP).lastIndex()).isZero();
+    assertThat(member.disk.image(TestCluster.GROUP).lastIndex()).isLessThan(2);
+    assertThat(member.disk.image(TestCluster.GROUP).hardState().commit()).isZero();
     member.crash();
     cluster.lost = _ -> false;
     return cluster;

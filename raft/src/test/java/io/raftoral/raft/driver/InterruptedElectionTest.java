@@ -120,6 +120,33 @@ class InterruptedElectionTest {
     assertThat(voter.machine().commands()).containsExactly("one", "two");
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, false", "0, true", "60000, false", "60000, true"})
+  void voterOfAFailedElectionCompletesAQuorumForTheNextOne(long clockAheadMs, boolean restarts) {
+    TestCluster cluster = TestCluster.ofThree();
+    Node first = cluster.node(1);
+    Node voter = cluster.node(3);
+    first.wallAheadMs = clockAheadMs;
+    first.loseData();
+    first.start();
+    cluster.lost = Message.VoteResponse.class::isInstance;
+    tickUntil(cluster, first, () -> first.status().term() == 1);
+    voter.isolated = true;
+    cluster.lost = _ -> false;
+    cluster.elect(2).propose("one");
+    cluster.ticks(5);
+    if (restarts) {
+      voter.crashAndRestart();
+    }
+
+    cluster.node(2).crash();
+    voter.isolated = false;
+    cluster.elect().propose("two");
+    cluster.ticks(15);
+
+    assertThat(voter.machine().commands()).containsExactly("one", "two");
+  }
+
   /** A log store that was written for release 0.1.0 keeps no bootstrap ID. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -229,6 +256,7 @@ class InterruptedElectionTest {
     rival.disk.stalled = stalls;
     for (int steps = 0; rival.machine().commands().isEmpty(); steps++) {
       assertThat(steps).isLessThan(10 * TestCluster.ELECTION);
+      rival.disk.stalled &= steps < 5 * TestCluster.ELECTION;
       if (!cluster.tryStep()) {
         cluster.all().forEach(Node::tick);
       }

@@ -13,12 +13,14 @@ import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.Snapshot;
 import io.raftoral.raft.message.SnapshotMetadata;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PersistenceTest {
@@ -33,17 +35,26 @@ class PersistenceTest {
         config, 1, log, SnapshotMetadata.EMPTY, 0, ConfState.EMPTY, false, 0, () -> null);
   }
 
-  @Test
-  void forgetsOnlyAnUnconfirmedBootstrapIdWhoseLogASnapshotHasReplaced() {
+  @ParameterizedTest
+  @CsvSource({"7, 0", "7, 2", "8, 0", "8, 2"})
+  void aFirstSnapshotKeepsItsBootstrapIdAndLendsItToNoRivalsEntries(long ownBits, long entries) {
     long id = HardState.foundedBy(1) | 7;
-    log.persisted(new LogWrite(1, new HardState(3, 1, 0, id), null, entries(2, 1, 2), true));
-    assertThat(bootstrapIdWithStateAt(5, 1)).isZero();
-    assertThat(bootstrapIdWithStateAt(5, 3)).isZero();
-    assertThat(bootstrapIdWithStateAt(5, 2)).isEqualTo(id);
-    assertThat(bootstrapIdWithStateAt(0, 0)).isEqualTo(id);
+    HardState own = new HardState(2, 1, 0, HardState.foundedBy(1) | ownBits);
+    persistence.add(ready(1, own, null, entries(2, 1, entries)));
+    List<String> installed = new ArrayList<>();
+    persistence.beforeInstall(id, () -> installed.add("state"));
+    Snapshot snapshot = new Snapshot(new SnapshotMetadata(5, 3, ConfState.EMPTY), new byte[0]);
+    persistence.add(ready(2, new HardState(3, 0, 5, id), snapshot, List.of()));
+    while (persistence.hasNext()) {
+      assertThat(installed).isEmpty();
+      persistence.next();
+      persistence.written();
+    }
 
-    log.persisted(new LogWrite(1, new HardState(3, 1, 1, id), null, List.of(), true));
+    assertThat(installed).containsExactly("state");
     assertThat(bootstrapIdWithStateAt(5, 3)).isEqualTo(id);
+    assertThat(bootstrapIdWithStateAt(0, 0) == id).isEqualTo(own.founding() == id || entries == 0);
+    assertThat(bootstrapIdWithStateAt(0, 0)).isPositive();
   }
 
   /** A group from a release without IDs has an ID without random bits. */

@@ -10,6 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -88,16 +89,69 @@ class StaleMemberTest {
     assertThat(cluster.node(STALE).machine().commands()).containsExactly("old");
   }
 
-  @Test
-  void runningVotersDoNotRelyOnTheirClocks() {
-    assertSurvivorIsSafe(run(new Scenario(5, LastContact.FIRST_ENTRY, false, true), 60_000));
+  @ParameterizedTest
+  @MethodSource("scenarios")
+  void aWrongClockDoesNotEndangerTheSurvivorsData(Scenario scenario) {
+    TestCluster cluster = run(scenario, 60_000);
+
+    assertThat(cluster.node(SURVIVOR).machine().commands()).containsExactly("old 0", "old 1");
+    if (scenario.contact == LastContact.FIRST_ENTRY) {
+      assertThat(cluster.node(STALE).machine().commands()).isEmpty();
+    }
   }
 
-  @Test
-  void theSurvivorStopsIfAWrongClockHasMisledRestartedVoters() {
-    TestCluster cluster = run(new Scenario(5, LastContact.FIRST_ENTRY, true, false), 60_000);
+  /** The stale member's ID resembles the original one, because both follow its earlier vote. */
+  @ParameterizedTest
+  @CsvSource({"0, false", "0, true", "60000, false", "60000, true"})
+  void votersOfOneStaleMemberElectAnotherOnlyIfAClockIsWrong(long aheadMs, boolean restarts) {
+    TestCluster cluster = new TestCluster(5);
+    cluster.statesWriteThrough = true;
+    Node survivor = cluster.start().node(SURVIVOR);
+    Node stale = cluster.node(STALE);
+    Node holder = cluster.node(3);
+    List<Node> wiped = List.of(cluster.node(4), cluster.node(5));
+    failElection(cluster, survivor);
+    stale.isolated = true;
+    survivor.wallAheadMs = aheadMs;
+    cluster.lost = m -> m.to() == holder.id && !arrives(m, LastContact.FIRST_ENTRY);
+    cluster.elect(SURVIVOR);
+    holder.isolated = true;
+    survivor.propose("old");
+    survivor.crash();
+    wiped.forEach(Node::loseData);
+    wiped.forEach(Node::start);
+    cluster.lost = _ -> true;
+    cluster.ticks(2 * TestCluster.ELECTION);
+    stale.isolated = false;
+    failElection(cluster, stale);
+    stale.crash();
+    if (restarts) {
+      wiped.forEach(Node::crashAndRestart);
+    }
 
-    assertThat(cluster.node(SURVIVOR).failure).hasMessageContaining("lacks committed entry");
+    holder.isolated = false;
+    cluster.lost = _ -> false;
+    cluster.ticks(2 * TestCluster.ELECTION);
+    assertThat(holder.leads()).isEqualTo(aheadMs > 0);
+    holder.propose("new");
+    survivor.start();
+    cluster.ticks(2 * TestCluster.ELECTION);
+
+    if (aheadMs > 0) {
+      assertThat(survivor.failure).hasMessageContaining("lacks committed entry");
+    }
+    assertThat(survivor.machine().commands()).containsExactly("old");
+  }
+
+  /** Lets the reachable nodes vote for the candidate, which does not learn of their votes. */
+  private static void failElection(TestCluster cluster, Node candidate) {
+    cluster.lost = Message.VoteResponse.class::isInstance;
+    long term = candidate.status().term();
+    for (int ticks = 0; candidate.status().term() == term; ticks++) {
+      assertThat(ticks).isLessThan(TestCluster.ELECTION);
+      candidate.tick();
+      cluster.settle();
+    }
   }
 
   @Test

@@ -24,7 +24,7 @@ class VotesDuringCatchUpTest {
   enum ReplacedLog {
     COMMITTED,
     UNCOMMITTED,
-    /** An older release chose a bootstrap ID that looks like the mark of a bootstrap vote. */
+    /** After a rollback, an older release took the record of a bootstrap vote for an ID. */
     UNCOMMITTED_WITH_RESERVED_ID,
     EMPTY
   }
@@ -76,7 +76,7 @@ class VotesDuringCatchUpTest {
   }
 
   private void restartOthersWithReservedId() {
-    long id = stored(leader).founding() | (1L << HardState.FOUNDING_BITS) - 1;
+    long id = stored(leader).founding() | 1L << 62;
     for (Node node : List.of(leader, recovering, replaced)) {
       node.crash();
       node.disk
