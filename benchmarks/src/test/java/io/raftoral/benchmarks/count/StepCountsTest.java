@@ -7,6 +7,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -23,6 +24,7 @@ class StepCountsTest {
   }
 
   @Test
+  @Tag("long")
   void stepCostsAreWithinToleranceOfTheBaseline() {
     int code = bench("parts", "--check");
     assertThat(code)
