@@ -37,8 +37,8 @@ import io.raftoral.raft.message.Message;
  *
  * <p>An ID consists of a time and random bits; see {@link HardState}, which calls it {@code
  * founding}. It is <em>exact</em> if its random bits are not 0. Otherwise it is only an upper bound
- * on the time of the bootstrap. A candidate takes the random bits of the ID that it last voted for,
- * with a later time. Such IDs form a <em>series</em>.
+ * on the time of the bootstrap. A candidate takes the random bits of the ID that it last voted for.
+ * Such IDs form a <em>series</em>.
  */
 final class BootstrapLineage {
   private static final long RANDOM_BITS_MASK = (1L << HardState.FOUNDING_BITS) - 1;
@@ -54,6 +54,9 @@ final class BootstrapLineage {
    * bootstrap, which must not seem to be the later one.
    */
   private static final long STARTUP_MS = 1_000;
+
+  /** How far an ID may run ahead of its predecessor, if the candidate's clock is behind. */
+  private static final long MAX_STEP_MS = 128;
 
   private final RaftCore core;
   private final long randomBits;
@@ -74,7 +77,8 @@ final class BootstrapLineage {
   BootstrapLineage(RaftCore core, long bootstrapId, long random) {
     this.core = core;
     this.bootstrapId = bootstrapId;
-    this.randomBits = Math.max(1, series(random));
+    // A seeded generator must not repeat the series after a loss of data.
+    this.randomBits = Math.max(1, series(random + millis(bootstrapId)));
     this.lastContactTick = Long.MIN_VALUE / 2;
   }
 
@@ -113,8 +117,8 @@ final class BootstrapLineage {
     long timeMs = millis(bootstrapId);
     if (isExact(bootstrapId)) {
       // Candidates whose clocks are behind must not all choose the same time.
-      bootstrapId =
-          HardState.foundedBy(nowMs > timeMs ? nowMs : timeMs + randomBits) | series(bootstrapId);
+      long laterMs = nowMs > timeMs ? nowMs : timeMs + 1 + randomBits % MAX_STEP_MS;
+      bootstrapId = HardState.foundedBy(laterMs) | series(bootstrapId);
     } else if (core.term() > 0) {
       bootstrapId = HardState.foundedBy(Math.max(nowMs, timeMs + 1)) | randomBits;
     } else {

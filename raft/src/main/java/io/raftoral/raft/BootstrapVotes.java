@@ -1,40 +1,47 @@
 package io.raftoral.raft;
 
+import static io.raftoral.raft.BootstrapLineage.millis;
+import static io.raftoral.raft.BootstrapLineage.series;
 import static io.raftoral.raft.message.HardState.FOUNDING_BITS;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.SequencedMap;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 
 /**
  * The bootstraps that a node without data has voted for. Any of them may have been won, and the
  * winner's first entry then prevents all others, so the node must be able to vote for that log
  * again. It must not vote for a log from before its data loss, which may lack committed entries.
  *
- * <p>IDs with the same random bits form a {@linkplain BootstrapLineage series}. A vote for one ID
- * covers the later IDs of its series, because they too were chosen after the data loss.
+ * <p>The node accepts the IDs that it has voted for. In the {@linkplain BootstrapLineage series} of
+ * its latest vote it also accepts later IDs, so that it can complete a quorum for an election that
+ * it has missed. Only that rule depends on the clocks.
  *
- * <p>The hard state has room for the two latest series, in place of the bootstrap ID:
+ * <p>The hard state holds a record of the votes, in place of the bootstrap ID. It has room for the
+ * latest series, and for one ID of the previous series:
  *
  * <pre>
  * bit 62       1, which no bootstrap ID has
- * bits 28-61   a lower bound on the times in both series, in units of 256 ms
+ * bits 28-61   the time of that ID or of the latest series, whichever is earlier, in units of 256 ms
  * bits 14-27   the previous series, or 0
  * bits 0-13    the latest series
  * </pre>
- *
- * <p>In a group of three, at most one other series can follow the winner's.
  */
 final class BootstrapVotes {
+  private static final int MAX_IDS = 1024;
   private static final long MARK = 1L << 62;
   private static final int TIME_SHIFT = 2 * FOUNDING_BITS;
   private static final int TIME_UNIT_BITS = 8;
   private static final long MAX_TIME = (MARK - 1) >>> TIME_SHIFT;
 
-  /** The time of the earliest vote in each series, ordered by the series' latest vote. */
-  private final SequencedMap<Long, Long> earliestMs = new LinkedHashMap<>();
+  /** The IDs, {@linkplain #rounded rounded} as in the record. */
+  private final SequencedSet<Long> ids = new LinkedHashSet<>();
 
-  private long stored;
+  /** The earliest ID in the latest series, or 0 if there are no votes. */
+  private long earliest;
+
+  // The IDs in the latest and the previous series that are most likely to have been won.
+  private long favourite;
+  private long previous;
 
   /** Returns whether a value from the hard state of a node without data is a record of votes. */
   static boolean isRecord(long stored) {
@@ -49,48 +56,61 @@ final class BootstrapVotes {
     return bootstrapId & ~MARK;
   }
 
-  /** Returns the earliest ID in the latest series of a record. */
-  static long latestOf(long record) {
-    return millisOf(record) << FOUNDING_BITS | BootstrapLineage.series(record);
+  /** Restores the votes after a restart. Returns a lower bound on the latest ID, in its series. */
+  long restore(long record) {
+    long time = unmarked(record) >>> TIME_SHIFT << TIME_UNIT_BITS << FOUNDING_BITS;
+    add(time | series(record >>> FOUNDING_BITS), false);
+    add(time | series(record), false);
+    return earliest;
   }
 
-  private static long millisOf(long record) {
-    return unmarked(record) >>> TIME_SHIFT << TIME_UNIT_BITS;
-  }
-
-  /** Restores the votes from their record after a restart. */
-  void restore(long record) {
-    add(millisOf(record) << FOUNDING_BITS | BootstrapLineage.series(record >>> FOUNDING_BITS));
-    add(latestOf(record));
-  }
-
-  /** Records a vote. An inexact ID identifies no bootstrap, and is ignored. */
-  void add(long bootstrapId) {
+  /**
+   * Records a vote. An inexact ID identifies no bootstrap, and is ignored.
+   *
+   * @param forItself whether this node is the candidate, which rarely wins without knowing it
+   */
+  void add(long bootstrapId, boolean forItself) {
     if (!BootstrapLineage.isExact(bootstrapId)) {
       return;
     }
-    long series = BootstrapLineage.series(bootstrapId);
-    Long earlierMs = earliestMs.remove(series);
-    long ms = BootstrapLineage.millis(bootstrapId);
-    ms = earlierMs == null ? ms : Math.min(ms, earlierMs);
-    Map.Entry<Long, Long> previous = earliestMs.lastEntry();
-    earliestMs.put(series, ms);
-    long boundMs = previous == null ? ms : Math.min(ms, previous.getValue());
-    stored =
-        MARK
-            | Math.min(boundMs >>> TIME_UNIT_BITS, MAX_TIME) << TIME_SHIFT
-            | (previous == null ? 0 : previous.getKey()) << FOUNDING_BITS
-            | series;
+    if (!isInLatestSeries(bootstrapId)) {
+      previous = favourite;
+      favourite = bootstrapId;
+      earliest =
+          ids.stream().filter(id -> series(id) == series(favourite)).reduce(favourite, Math::min);
+    } else if (!forItself) {
+      favourite = bootstrapId;
+    }
+    earliest = Math.min(earliest, bootstrapId);
+    ids.add(rounded(bootstrapId));
+    if (ids.size() > MAX_IDS) {
+      ids.removeFirst();
+    }
   }
 
   /** Returns the record to store, or 0 if there are no votes. */
   long record() {
-    return stored;
+    if (earliest == 0) {
+      return 0;
+    }
+    long ms = millis(previous == 0 ? earliest : Math.min(previous, earliest));
+    long time = Math.min(ms >>> TIME_UNIT_BITS, MAX_TIME);
+    return MARK | time << TIME_SHIFT | series(previous) << FOUNDING_BITS | series(earliest);
   }
 
   /** Returns whether this node may vote for a log of the given bootstrap. */
   boolean allowsVoteFor(long bootstrapId) {
-    Long ms = earliestMs.get(BootstrapLineage.series(bootstrapId));
-    return ms != null && BootstrapLineage.millis(bootstrapId) >= ms;
+    return isInLatestSeries(bootstrapId)
+        ? bootstrapId >= earliest
+        : ids.contains(rounded(bootstrapId));
+  }
+
+  boolean isInLatestSeries(long bootstrapId) {
+    return earliest != 0 && series(bootstrapId) == series(earliest);
+  }
+
+  private static long rounded(long bootstrapId) {
+    return millis(bootstrapId) >>> TIME_UNIT_BITS << TIME_UNIT_BITS << FOUNDING_BITS
+        | series(bootstrapId);
   }
 }

@@ -53,7 +53,7 @@ final class DataLossRecovery {
   /** The term of the entry at {@link #catchUpIndex}. */
   private long catchUpTerm;
 
-  /** Whether this node has voted in a bootstrap election, and has not been readmitted since. */
+  /** Whether this node has voted in a bootstrap election, and has not followed a leader since. */
   private boolean bootstrapping;
 
   private final BootstrapVotes bootstrapVotes = new BootstrapVotes();
@@ -65,18 +65,17 @@ final class DataLossRecovery {
     this.core = core;
     if (core.log().lastIndex() == 0 && BootstrapVotes.isRecord(storedBootstrapId)) {
       bootstrapping = true;
-      bootstrapVotes.restore(storedBootstrapId);
-      core.founding().learn(BootstrapVotes.latestOf(storedBootstrapId), true);
+      core.founding().learn(bootstrapVotes.restore(storedBootstrapId), true);
     } else {
       peerHasData = BootstrapLineage.isExact(storedBootstrapId); // A leader has sent that ID.
     }
   }
 
   /** Records a vote, which may be for this node. The candidate's bootstrap ID is now its own. */
-  void noteVote(long candidatesLastIndex) {
+  void noteVote(long candidatesLastIndex, boolean forItself) {
     bootstrapping |= candidatesLastIndex == 0;
     if (bootstrapping) {
-      bootstrapVotes.add(core.founding().number());
+      bootstrapVotes.add(core.founding().number(), forItself);
     }
   }
 
@@ -105,9 +104,9 @@ final class DataLossRecovery {
   boolean allowsVoteFor(
       long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
     boolean eligible =
-        bootstrapping
-            ? bootstrapVotes.allowsVoteFor(bootstrapId)
-            : core.founding().isOwn(bootstrapId)
+        bootstrapVotes.allowsVoteFor(bootstrapId)
+            || provesThatNothingIsCommitted(candidatesLastIndex, bootstrapId)
+            || core.founding().isOwn(bootstrapId)
                 && includesReadmission(candidatesLastIndex, candidatesLastTerm);
     if (candidatesLastIndex > 0 && eligible) {
       return true;
@@ -116,6 +115,18 @@ final class DataLossRecovery {
     // later entry may be an acknowledged write.
     noteLog(bootstrapping && candidatesLastIndex == 1 ? candidatesCommit : candidatesLastIndex);
     return candidatesLastIndex == 0 && isBlank();
+  }
+
+  /**
+   * Returns whether a candidate's log shows that its bootstrap has committed no write. The member
+   * from which this node has the series never had that log. With three voters, every quorum then
+   * included the candidate, which has only the blank first entry.
+   */
+  private boolean provesThatNothingIsCommitted(long lastIndex, long bootstrapId) {
+    return bootstrapping
+        && lastIndex == 1
+        && core.membership().voters().length <= 3
+        && bootstrapVotes.isInLatestSeries(bootstrapId);
   }
 
   /**
@@ -150,6 +161,7 @@ final class DataLossRecovery {
     peerHasData = true;
     // A leader that was elected after the loss has no acknowledgements to discard.
     if (electedTerm == core.term() || isTakenIn(assumedCommitIndex)) {
+      bootstrapping = false;
       return true;
     }
     catchUpIndex = 0;
@@ -197,7 +209,6 @@ final class DataLossRecovery {
     if (m.forgotten() || nothingToForget || neverVoted) {
       catchUpIndex = Math.max(1, m.index());
       catchUpTerm = m.term();
-      bootstrapping = false;
     } else {
       termWithoutReadmission = m.term();
     }

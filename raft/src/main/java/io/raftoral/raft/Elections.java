@@ -310,7 +310,7 @@ final class Elections {
   void campaign(boolean transfer) {
     if (core.log().lastIndex() == 0) {
       core.founding().begin();
-      noteVote(0);
+      noteVote(0, true);
     }
     core.becomeCandidate();
     long lastIndex = core.log().lastIndex();
@@ -393,7 +393,7 @@ final class Elections {
       if (core.dataLossRecovery() != null) {
         core.founding().learn(request.founding(), true);
       }
-      noteVote(request.lastIndex());
+      noteVote(request.lastIndex(), false);
       core.send(
           new Message.VoteResponse(
               core.id(), request.from(), core.term(), true, 0, 0, quietTicks()));
@@ -447,10 +447,10 @@ final class Elections {
     yieldUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
   }
 
-  private void noteVote(long candidatesLastIndex) {
+  private void noteVote(long candidatesLastIndex, boolean forItself) {
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     if (dataLossRecovery != null) {
-      dataLossRecovery.noteVote(candidatesLastIndex);
+      dataLossRecovery.noteVote(candidatesLastIndex, forItself);
     }
   }
 

@@ -7,6 +7,7 @@ import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.message.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +142,56 @@ class StaleMemberTest {
       assertThat(survivor.failure).hasMessageContaining("lacks committed entry");
     }
     assertThat(survivor.machine().commands()).containsExactly("old");
+  }
+
+  @Test
+  void aSeededGeneratorDoesNotRepeatTheSeriesAfterTheClocksHaveGoneBack() {
+    TestCluster cluster = new TestCluster(5);
+    cluster.groups =
+        config ->
+            GroupConfig.of(
+                config.raft(), config.bootstrapVoters(), new Random(config.raft().node()));
+    cluster.all().forEach(node -> node.wallAheadMs = 60_000);
+    cluster.lost = m -> m.to() == STALE && !arrives(m, LastContact.FIRST_ENTRY);
+    Node firstLeader = cluster.start().elect(FIRST_WIPED);
+    Node stale = cluster.node(STALE);
+    stale.isolated = true;
+    firstLeader.propose("old");
+    cluster.node(SURVIVOR).crash();
+    for (long id = FIRST_WIPED; id <= 5; id++) {
+      cluster.node(id).loseData();
+      cluster.node(id).wallAheadMs = 0;
+      cluster.node(id).start();
+    }
+    failElection(cluster, firstLeader);
+
+    stale.isolated = false;
+    cluster.lost = message -> message instanceof Message.PreVoteRequest && message.from() != STALE;
+    cluster.ticks(2 * TestCluster.ELECTION);
+
+    assertThat(cluster.leader()).isNull();
+  }
+
+  @Test
+  void theSurvivorIsKnownToBeOlderAlthoughTheFirstCandidatesClockWasSlightlyAhead() {
+    TestCluster cluster = new TestCluster(3);
+    cluster.node(FIRST_WIPED).wallAheadMs = 1_000;
+    failElection(cluster.start(), cluster.node(FIRST_WIPED));
+    cluster.lost = _ -> false;
+    cluster.elect(STALE).propose("old");
+    cluster.ticks(3 * TestCluster.ELECTION);
+    Node survivor = cluster.node(SURVIVOR);
+    survivor.crash();
+    for (long id = STALE; id <= FIRST_WIPED; id++) {
+      cluster.node(id).loseData();
+      cluster.node(id).start();
+    }
+    cluster.elect().propose("new");
+
+    survivor.start();
+    cluster.ticks(2 * TestCluster.ELECTION);
+
+    assertThat(survivor.failure).hasMessageContaining("belongs to the earlier group");
   }
 
   /** Lets the reachable nodes vote for the candidate, which does not learn of their votes. */
