@@ -17,7 +17,8 @@ import java.util.SequencedSet;
  * it has missed. Only that rule depends on the clocks.
  *
  * <p>The hard state holds a record of the votes, in place of the bootstrap ID. It has room for the
- * latest series, and for one ID of the previous series:
+ * latest series, and for one ID of the previous series. They share a time, so that ID is lost if a
+ * wrong clock has made it the later one.
  *
  * <pre>
  * bit 62       1, which no bootstrap ID has
@@ -40,7 +41,7 @@ final class BootstrapVotes {
   private long earliest;
 
   // The IDs in the latest and the previous series that are most likely to have been won.
-  private long favourite;
+  private long likelyWinner;
   private long previous;
 
   /** Returns whether a value from the hard state of a node without data is a record of votes. */
@@ -74,12 +75,14 @@ final class BootstrapVotes {
       return;
     }
     if (!isInLatestSeries(bootstrapId)) {
-      previous = favourite;
-      favourite = bootstrapId;
+      previous = likelyWinner;
+      likelyWinner = bootstrapId;
       earliest =
-          ids.stream().filter(id -> series(id) == series(favourite)).reduce(favourite, Math::min);
+          ids.stream()
+              .filter(id -> series(id) == series(likelyWinner))
+              .reduce(likelyWinner, Math::min);
     } else if (!forItself) {
-      favourite = bootstrapId;
+      likelyWinner = bootstrapId;
     }
     earliest = Math.min(earliest, bootstrapId);
     ids.add(rounded(bootstrapId));
@@ -105,7 +108,7 @@ final class BootstrapVotes {
         : ids.contains(rounded(bootstrapId));
   }
 
-  boolean isInLatestSeries(long bootstrapId) {
+  private boolean isInLatestSeries(long bootstrapId) {
     return earliest != 0 && series(bootstrapId) == series(earliest);
   }
 

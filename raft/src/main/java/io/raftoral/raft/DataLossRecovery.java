@@ -18,8 +18,9 @@ import io.raftoral.raft.message.Message;
  *       and committed without this node. From then on its earlier promises are harmless, and
  *       nothing that it helped to commit follows that entry.
  *   <li>Catching up: the node replicates and acknowledges the log, but votes only for a candidate
- *       that has that entry. Recovery ends when it has committed that entry. If the leader still
- *       relies on lost entries, the node requests readmission again.
+ *       that has that entry, unless it voted for this group's bootstrap. Recovery ends when it has
+ *       committed that entry. If the leader still relies on lost entries, the node requests
+ *       readmission again.
  * </ul>
  *
  * <p>The sign of the stored vote records that recovery is incomplete; see {@link
@@ -103,11 +104,11 @@ final class DataLossRecovery {
    */
   boolean allowsVoteFor(
       long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
+    // Once this node follows a leader, its votes for other bootstraps no longer count.
+    boolean sameBootstrap = core.founding().isOwn(bootstrapId);
     boolean eligible =
-        bootstrapVotes.allowsVoteFor(bootstrapId)
-            || provesThatNothingIsCommitted(candidatesLastIndex, bootstrapId)
-            || core.founding().isOwn(bootstrapId)
-                && includesReadmission(candidatesLastIndex, candidatesLastTerm);
+        (bootstrapping || sameBootstrap) && bootstrapVotes.allowsVoteFor(bootstrapId)
+            || sameBootstrap && includesReadmission(candidatesLastIndex, candidatesLastTerm);
     if (candidatesLastIndex > 0 && eligible) {
       return true;
     }
@@ -115,18 +116,6 @@ final class DataLossRecovery {
     // later entry may be an acknowledged write.
     noteLog(bootstrapping && candidatesLastIndex == 1 ? candidatesCommit : candidatesLastIndex);
     return candidatesLastIndex == 0 && isBlank();
-  }
-
-  /**
-   * Returns whether a candidate's log shows that its bootstrap has committed no write. The member
-   * from which this node has the series never had that log. With three voters, every quorum then
-   * included the candidate, which has only the blank first entry.
-   */
-  private boolean provesThatNothingIsCommitted(long lastIndex, long bootstrapId) {
-    return bootstrapping
-        && lastIndex == 1
-        && core.membership().voters().length <= 3
-        && bootstrapVotes.isInLatestSeries(bootstrapId);
   }
 
   /**

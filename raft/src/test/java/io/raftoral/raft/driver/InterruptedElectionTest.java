@@ -175,26 +175,6 @@ class InterruptedElectionTest {
     assertThat(voter.machine().commands()).containsExactly("one");
   }
 
-  @Test
-  void voterOfOnlyALaterElectionCompletesAQuorumOfThreeForTheFirstEntry() {
-    TestCluster cluster = TestCluster.ofThree();
-    Node rival = cluster.node(2);
-    cluster.lost = m -> m.to() == 3 || isFromLeader(m);
-    Node first = cluster.elect(1);
-    first.isolated = true;
-    cluster.lost = Message.VoteResponse.class::isInstance;
-    tickUntil(cluster, rival, () -> rival.status().term() == 2);
-    rival.crash();
-
-    first.isolated = false;
-    cluster.lost = _ -> false;
-    cluster.ticks(2 * TestCluster.ELECTION);
-    cluster.elect().propose("one");
-    cluster.ticks(15);
-
-    assertThat(cluster.node(3).machine().commands()).containsExactly("one");
-  }
-
   /** A log store that was written for release 0.1.0 keeps no bootstrap ID. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

@@ -144,6 +144,35 @@ class StaleMemberTest {
     assertThat(survivor.machine().commands()).containsExactly("old");
   }
 
+  /** Only one disk is lost. To its node, this looks like an interrupted first election. */
+  @Test
+  void aVoteForTheStaleMemberDoesNotCoverTheOriginalLogThatItReceivesLater() {
+    TestCluster cluster = TestCluster.ofThree();
+    Node stale = cluster.node(STALE);
+    Node wiped = cluster.node(FIRST_WIPED);
+    cluster.lost = m -> m.to() == STALE && !arrives(m, LastContact.VOTE_REQUEST);
+    Node survivor = cluster.elect(SURVIVOR);
+    survivor.propose("x".repeat(1 << 20)); // Does not fit into one message with the first entry.
+    survivor.isolated = true;
+    wiped.loseData();
+    wiped.start();
+    cluster.lost = _ -> true;
+    cluster.ticks(TestCluster.ELECTION);
+    failElection(cluster, stale);
+
+    wiped.isolated = true;
+    survivor.isolated = false;
+    cluster.lost = m -> m.to() == STALE && stale.status().lastIndex() > 0;
+    cluster.lost = cluster.lost.or(m -> m instanceof Message.AppendRequest a && a.prevIndex() == 1);
+    cluster.elect(SURVIVOR).crash();
+    assertThat(stale.status().lastIndex()).isOne();
+    wiped.isolated = false;
+    cluster.lost = _ -> false;
+    cluster.ticks(2 * TestCluster.ELECTION);
+
+    assertThat(cluster.leader()).isNull();
+  }
+
   @Test
   void aSeededGeneratorDoesNotRepeatTheSeriesAfterTheClocksHaveGoneBack() {
     TestCluster cluster = new TestCluster(5);

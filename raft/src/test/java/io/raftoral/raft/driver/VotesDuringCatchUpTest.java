@@ -26,7 +26,9 @@ class VotesDuringCatchUpTest {
     UNCOMMITTED,
     /** After a rollback, an older release took the record of a bootstrap vote for an ID. */
     UNCOMMITTED_WITH_RESERVED_ID,
-    EMPTY
+    EMPTY,
+    /** It was empty, and has won a bootstrap election with the recovering node's vote. */
+    RIVAL_BOOTSTRAP
   }
 
   @Parameter ReplacedLog replacedLog = ReplacedLog.COMMITTED;
@@ -44,7 +46,7 @@ class VotesDuringCatchUpTest {
       case COMMITTED -> {}
       case UNCOMMITTED -> replaced.crash();
       case UNCOMMITTED_WITH_RESERVED_ID -> restartOthersWithReservedId();
-      case EMPTY -> replaced.loseData();
+      case EMPTY, RIVAL_BOOTSTRAP -> replaced.loseData();
     }
     leader.propose("ordered");
     cluster.ticks(2);
@@ -57,18 +59,32 @@ class VotesDuringCatchUpTest {
     leader.propose("paid");
 
     recovering.loseData();
+    if (replacedLog == ReplacedLog.RIVAL_BOOTSTRAP) {
+      bootstrapWithTheReplacedMember();
+    }
     cluster.lost =
         message ->
             message instanceof Message.AppendRequest append
                 && append.to() == recovering.id
                 && append.from() != replaced.id
                 && append.prevIndex() == 0;
-    recovering.start();
+    if (!recovering.running) {
+      recovering.start();
+    }
     cluster.ticks(5);
     assertThat(recovering.status().lastIndex()).isZero();
     if (replacedLog != ReplacedLog.UNCOMMITTED_WITH_RESERVED_ID) {
       assertThat(stored(recovering).founding()).isEqualTo(stored(leader).founding());
     }
+  }
+
+  private void bootstrapWithTheReplacedMember() {
+    leader.isolated = replacement.isolated = true;
+    cluster.lost = m -> m instanceof Message.AppendRequest || m instanceof Message.Heartbeat;
+    recovering.start();
+    replaced.start();
+    cluster.elect(replaced.id).crash();
+    leader.isolated = replacement.isolated = false;
   }
 
   private static HardState stored(Node node) {
