@@ -64,6 +64,12 @@ final class Persistence implements LogStorage {
   /** An exact bootstrap ID that is earlier than every real one. */
   private static final long UNKNOWN_RIVAL = 1;
 
+  /**
+   * Marks a stored ID that applies to a snapshot, but not to the log's entries. It is the highest
+   * set bit, unlike in a bootstrap ID or a record of bootstrap votes.
+   */
+  private static final long SNAPSHOT_ONLY = 1L << 61;
+
   private final long node;
   private final long group;
   private final long maxWriteBytes;
@@ -170,10 +176,10 @@ final class Persistence implements LogStorage {
   /** Returns the bootstrap ID to start with; see {@link #beforeInstall}. */
   private static long recoverBootstrapId(GroupLog log, boolean logMatchesState) {
     long stored = log.hardState().founding();
-    if (stored >= 0 || log.hardState().commit() > 0) {
+    if (Long.highestOneBit(stored) != SNAPSHOT_ONLY || log.hardState().commit() > 0) {
       return stored;
     }
-    return logMatchesState && log.lastIndex() > 0 ? UNKNOWN_RIVAL : ~stored;
+    return logMatchesState && log.lastIndex() > 0 ? UNKNOWN_RIVAL : stored & ~SNAPSHOT_ONLY;
   }
 
   /** An index beyond the log is from another log, or its entry was applied early and then lost. */
@@ -266,8 +272,7 @@ final class Persistence implements LogStorage {
   /**
    * Runs {@code install} once a crash can no longer leave a snapshot's state with another bootstrap
    * ID. A node that knows of no commit may have the ID of a rival election. It first stores the
-   * complement of the snapshot's ID, which tells recovery that the ID applies to the snapshot, but
-   * not to any entries that the log still has.
+   * snapshot's ID, {@linkplain #SNAPSHOT_ONLY marked} if the log has entries from that rival.
    */
   void beforeInstall(long bootstrapId, Runnable install) {
     HardState durable = log.hardState();
@@ -319,7 +324,8 @@ final class Persistence implements LogStorage {
       written = newest;
     } else if (pendingInstall != null && waiting.getFirst().snapshot() != null) {
       long id = pendingInstall.bootstrapId;
-      written = newest.commit() > 0 || newest.founding() == id ? newest : newest.withFounding(~id);
+      long stored = hasEntriesOfRival(id) ? id | SNAPSHOT_ONLY : id;
+      written = newest.commit() > 0 ? newest : newest.withFounding(stored);
       part = new Part(new LogWrite(group, written, null, List.of(), true), 0, new ArrayList<>());
       part.install = pendingInstall.install;
       pendingInstall = null;
@@ -328,6 +334,18 @@ final class Persistence implements LogStorage {
     }
     inFlight.add(part);
     return part;
+  }
+
+  /** Returns whether the log and the writes in flight have entries of another bootstrap. */
+  private boolean hasEntriesOfRival(long exactId) {
+    long own = newest.founding();
+    boolean isRival =
+        isExact(own)
+            ? own != exactId
+            : own != 0 && own >> HardState.FOUNDING_BITS < exactId >> HardState.FOUNDING_BITS;
+    return isRival
+        && (log.lastIndex() > 0
+            || inFlight.stream().anyMatch(part -> !part.write.entries().isEmpty()));
   }
 
   /**

@@ -19,7 +19,7 @@ package io.raftoral.raft.message;
  *     descends from, or 0 if it is unknown. It consists of the bootstrap time in milliseconds since
  *     the Unix epoch, followed by {@link #FOUNDING_BITS} random bits. If those bits are 0, the time
  *     is only an upper bound. A node that awaits the result of a bootstrap election or its first
- *     snapshot may store another value here, so a log store must keep all 64 bits
+ *     snapshot may store another positive value here
  */
 public record HardState(long term, long vote, long commit, long founding) {
   /** The number of random bits in a bootstrap ID. */

@@ -20,10 +20,11 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PersistenceTest {
+  private static final long SNAPSHOT_ID = HardState.foundedBy(5) | 7;
   private final TestDisk.LogImage log = new TestDisk.LogImage();
   private final Persistence persistence = open();
 
@@ -35,26 +36,73 @@ class PersistenceTest {
         config, 1, log, SnapshotMetadata.EMPTY, 0, ConfState.EMPTY, false, 0, () -> null);
   }
 
+  /**
+   * A node that receives its first snapshot.
+   *
+   * @param ownId its bootstrap ID
+   * @param isRival whether that ID excludes the snapshot's
+   * @param entries the length of its log
+   * @param isWriting whether its last write is still in flight
+   */
+  record Receiver(long ownId, boolean isRival, long entries, boolean isWriting) {}
+
+  static List<Receiver> receivers() {
+    List<Receiver> receivers = new ArrayList<>();
+    for (long entries = 0; entries <= 2; entries++) {
+      for (boolean isWriting : List.of(false, true)) {
+        for (long id : List.of(SNAPSHOT_ID, 0L, HardState.foundedBy(5), HardState.foundedBy(6))) {
+          receivers.add(new Receiver(id, false, entries, isWriting));
+        }
+        for (long id : List.of(SNAPSHOT_ID - 1, SNAPSHOT_ID + 1, HardState.foundedBy(4))) {
+          receivers.add(new Receiver(id, true, entries, isWriting));
+        }
+      }
+    }
+    return receivers;
+  }
+
   @ParameterizedTest
-  @CsvSource({"7, 0", "7, 2", "8, 0", "8, 2"})
-  void aFirstSnapshotKeepsItsBootstrapIdAndLendsItToNoRivalsEntries(long ownBits, long entries) {
-    long id = HardState.foundedBy(1) | 7;
-    HardState own = new HardState(2, 1, 0, HardState.foundedBy(1) | ownBits);
-    persistence.add(ready(1, own, null, entries(2, 1, entries)));
-    List<String> installed = new ArrayList<>();
-    persistence.beforeInstall(id, () -> installed.add("state"));
-    Snapshot snapshot = new Snapshot(new SnapshotMetadata(5, 3, ConfState.EMPTY), new byte[0]);
-    persistence.add(ready(2, new HardState(3, 0, 5, id), snapshot, List.of()));
-    while (persistence.hasNext()) {
-      assertThat(installed).isEmpty();
-      persistence.next();
+  @MethodSource("receivers")
+  void aFirstSnapshotKeepsItsBootstrapIdAndLendsItToNoRivalsEntries(Receiver receiver) {
+    prepareFirstSnapshot(receiver);
+
+    assertThat(bootstrapIdWithStateAt(5, 3)).isEqualTo(SNAPSHOT_ID);
+    assertThat(bootstrapIdWithStateAt(0, 0) != SNAPSHOT_ID)
+        .isEqualTo(receiver.isRival && receiver.entries > 0);
+    assertThat(bootstrapIdWithStateAt(0, 0)).isPositive();
+  }
+
+  /** A log store may reject a negative ID, and 0.7.0 stops if the ID is not its leader's. */
+  @ParameterizedTest
+  @MethodSource("receivers")
+  void storesAFirstSnapshotsPlainBootstrapIdUnlessTheLogHasARivalsEntries(Receiver receiver) {
+    prepareFirstSnapshot(receiver);
+
+    long stored = log.hardState().founding();
+    assertThat(stored).isPositive();
+    assertThat(stored != SNAPSHOT_ID).isEqualTo(receiver.isRival && receiver.entries > 0);
+  }
+
+  /** Completes the writes that precede the installation of the state. */
+  private void prepareFirstSnapshot(Receiver receiver) {
+    HardState own = new HardState(2, 1, 0, receiver.ownId);
+    persistence.add(ready(1, own, null, entries(2, 1, receiver.entries), ack(1)));
+    persistence.next();
+    if (!receiver.isWriting) {
       persistence.written();
     }
-
-    assertThat(installed).containsExactly("state");
-    assertThat(bootstrapIdWithStateAt(5, 3)).isEqualTo(id);
-    assertThat(bootstrapIdWithStateAt(0, 0) == id).isEqualTo(own.founding() == id || entries == 0);
-    assertThat(bootstrapIdWithStateAt(0, 0)).isPositive();
+    List<Long> idsAtInstall = new ArrayList<>();
+    persistence.beforeInstall(SNAPSHOT_ID, () -> idsAtInstall.add(bootstrapIdWithStateAt(5, 3)));
+    Snapshot snapshot = new Snapshot(new SnapshotMetadata(5, 3, ConfState.EMPTY), new byte[0]);
+    persistence.add(ready(2, new HardState(3, 0, 5, SNAPSHOT_ID), snapshot, List.of()));
+    if (persistence.hasNext()) {
+      persistence.next();
+      if (receiver.isWriting) {
+        persistence.written();
+      }
+      persistence.written();
+    }
+    assertThat(idsAtInstall).containsExactly(SNAPSHOT_ID);
   }
 
   /** A group from a release without IDs has an ID without random bits. */
