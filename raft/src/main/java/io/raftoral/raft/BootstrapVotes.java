@@ -17,8 +17,8 @@ import java.util.SequencedSet;
  * it has missed. Only that rule depends on the clocks.
  *
  * <p>The hard state holds a record of the votes, in place of the bootstrap ID. It has room for the
- * latest series, and for one ID of the previous series. They share a time, so that ID is lost if a
- * wrong clock has made it the later one.
+ * latest series, and for one ID of the previous series. It has one timestamp for both, so that ID
+ * is lost if a wrong clock has made it later than the latest series.
  *
  * <pre>
  * bit 62       1, which no bootstrap ID has

@@ -104,7 +104,7 @@ final class DataLossRecovery {
    */
   boolean allowsVoteFor(
       long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
-    // Once this node follows a leader, its votes for other bootstraps no longer count.
+    // Once a leader has readmitted this node, its votes for other bootstraps no longer count.
     boolean sameBootstrap = core.founding().isOwn(bootstrapId);
     boolean eligible =
         (bootstrapping || sameBootstrap) && bootstrapVotes.allowsVoteFor(bootstrapId)

@@ -65,10 +65,13 @@ final class Persistence implements LogStorage {
   private static final long UNKNOWN_RIVAL = 1;
 
   /**
-   * Marks a stored ID that applies to a snapshot, but not to the log's entries. It is the highest
-   * set bit, unlike in a bootstrap ID or a record of bootstrap votes.
+   * Marks a stored ID that applies to a snapshot, but not to the log's entries. A record of
+   * bootstrap votes has a higher bit set, and is never read as marked. 0.7.0 does not know the
+   * mark, and stops as it would with the rival's ID.
    */
   private static final long SNAPSHOT_ONLY = 1L << 61;
+
+  private static final long RANDOM_BITS_MASK = (1L << HardState.FOUNDING_BITS) - 1;
 
   private final long node;
   private final long group;
@@ -304,7 +307,7 @@ final class Persistence implements LogStorage {
   }
 
   private static boolean isExact(long bootstrapId) {
-    return Long.numberOfTrailingZeros(bootstrapId) < HardState.FOUNDING_BITS;
+    return (bootstrapId & RANDOM_BITS_MASK) != 0;
   }
 
   /** Returns whether no write is queued or in flight. */
@@ -336,12 +339,16 @@ final class Persistence implements LogStorage {
     return part;
   }
 
-  /** Returns whether the log and the writes in flight have entries of another bootstrap. */
+  /**
+   * Returns whether the log or the writes in flight have entries of another bootstrap. Elections of
+   * one series, whose IDs have the same random bits, do not count: 0.7.0 gives them one ID, and
+   * must be able to continue after a rollback.
+   */
   private boolean hasEntriesOfRival(long exactId) {
     long own = newest.founding();
     boolean isRival =
         isExact(own)
-            ? own != exactId
+            ? (own & RANDOM_BITS_MASK) != (exactId & RANDOM_BITS_MASK)
             : own != 0 && own >> HardState.FOUNDING_BITS < exactId >> HardState.FOUNDING_BITS;
     return isRival
         && (log.lastIndex() > 0

@@ -40,7 +40,7 @@ class PersistenceTest {
    * A node that receives its first snapshot.
    *
    * @param ownId its bootstrap ID
-   * @param isRival whether that ID excludes the snapshot's
+   * @param isRival whether that ID excludes the snapshot's series of elections
    * @param entries the length of its log
    * @param isWriting whether its last write is still in flight
    */
@@ -52,6 +52,10 @@ class PersistenceTest {
       for (boolean isWriting : List.of(false, true)) {
         for (long id : List.of(SNAPSHOT_ID, 0L, HardState.foundedBy(5), HardState.foundedBy(6))) {
           receivers.add(new Receiver(id, false, entries, isWriting));
+        }
+        for (long ms : List.of(4L, 6L)) {
+          long inSameSeries = HardState.foundedBy(ms) | 7;
+          receivers.add(new Receiver(inSameSeries, false, entries, isWriting));
         }
         for (long id : List.of(SNAPSHOT_ID - 1, SNAPSHOT_ID + 1, HardState.foundedBy(4))) {
           receivers.add(new Receiver(id, true, entries, isWriting));
