@@ -1,5 +1,6 @@
 package io.raftoral.architecture;
 
+import static java.util.Comparator.comparing;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,7 +47,10 @@ class JavaExamplesTest {
   void everyJavaBlockOfTheManualIsCompiled() throws IOException {
     List<String> sources = new ArrayList<>();
     List<String> pages = new ArrayList<>();
-    for (String file : filesUnder(ROOT)) {
+    List<String> files = filesUnder(ROOT);
+    // Most blocks are in these sources, so searching them first saves time.
+    files.sort(comparing(file -> !file.contains("/manual/") && !file.startsWith("examples/")));
+    for (String file : files) {
       // The default build does not compile the benchmarks of other systems.
       if (file.matches("(?!benchmarks/peers/).*/src/(main|test)/java/.*\\.java")) {
         sources.add(tokens(Files.readString(ROOT.resolve(file))));

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * longest test starts 15 JVMs, most of them one after another, which takes over ten minutes on half
  * a core.
  */
+@Tag("long")
 @Timeout(1800)
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
@@ -63,7 +64,6 @@ class MixedClusterTest {
    */
   @ParameterizedTest
   @MethodSource("releases")
-  @Tag("long")
   void nodesAreUpgradedOneByOneWithOpenRunsAndUnderLoad(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory);
@@ -217,7 +217,6 @@ class MixedClusterTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  @Tag("long")
   void oldAndNewNodesReadEachOthersSnapshots(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
@@ -238,7 +237,6 @@ class MixedClusterTest {
 
   @ParameterizedTest
   @MethodSource("releasesThatSupportRejoining")
-  @Tag("long")
   void aNodeThatLostItsDataRejoinsUnderALeaderOfTheOldRelease(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
@@ -266,7 +264,6 @@ class MixedClusterTest {
    */
   @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("firstRelease")
-  @Tag("long")
   void aNodeThatLostItsDataMustWaitUnderALeaderOfTheFirstRelease(Release release) throws Exception {
     try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {

@@ -93,12 +93,11 @@ class SimulationTest {
     assertThat(result.counts().elections()).isGreaterThan(3);
   }
 
+  /** {@code .ci/nightly seeds} runs many more seeds. */
   @ParameterizedTest
   @EnumSource(Profile.class)
-  void everyProfilePassesOnAFewSeeds(Profile profile) {
-    for (long seed = 1; seed <= 3; seed++) {
-      assertPasses(PlanGenerator.generate(seed, profile, 0));
-    }
+  void everyProfilePassesOnItsFirstSeed(Profile profile) {
+    assertPasses(PlanGenerator.generate(1, profile, 0));
   }
 
   @Test
