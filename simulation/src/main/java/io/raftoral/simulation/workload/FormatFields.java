@@ -35,7 +35,8 @@ final class FormatFields {
           read(Format.FOURTH),
           read(Format.FIFTH),
           read(Format.SIXTH),
-          read(Format.SEVENTH));
+          read(Format.SEVENTH),
+          read(Format.EIGHTH));
 
   private FormatFields() {}
 

@@ -40,8 +40,11 @@ public final class Format {
   /** Release 0.8.0. Commands that need this format have version 9. */
   public static final int EIGHTH = 8;
 
+  /** Release 0.9.0. Commands that need this format have version 10. */
+  public static final int NINTH = 9;
+
   /** The newest format that this release supports. */
-  public static final int NEWEST = EIGHTH;
+  public static final int NEWEST = NINTH;
 
   private Format() {}
 }
