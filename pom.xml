@@ -218,7 +218,7 @@
             <configuration>
               <ratchetFrom>802a67b7e5b68dc61b95b55ae2eb4e101c327721</ratchetFrom>
               <java>
-                <includes><include>**/src/*/java/**/*.java</include></includes>
+                <includes><include>**/src/*/java*/**/*.java</include></includes>
                 <excludes>
                   <exclude>**/target/**</exclude>
                   <exclude>**/node_modules/**</exclude>
@@ -760,7 +760,7 @@
           </sourceFileExcludes>
           <!-- The API's sources refer to internal packages of the same module. -->
           <additionalOptions>
-            <additionalOption>-sourcepath '${project.build.sourceDirectory}'</additionalOption>
+            <additionalOption>-sourcepath '${project.build.sourceDirectory}${path.separator}${project.basedir}/src/main/java25'</additionalOption>
           </additionalOptions>
           <legacyMode>true</legacyMode>
           <notimestamp>true</notimestamp>

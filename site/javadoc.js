@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { ROOT, TARGET, VERSION, listFiles, read } from './repository.js';
 
 const pathspecs = [...read('pom.xml').matchAll(/<(include|exclude)>(io\/raftoral\/.*?)</g)].map(
-  ([, kind, pattern]) => `:(${kind === 'exclude' ? 'glob,exclude' : 'glob'})**/src/main/java/${pattern}`,
+  ([, kind, pattern]) => `:(${kind === 'exclude' ? 'glob,exclude' : 'glob'})**/src/main/java*/${pattern}`,
 );
 const sources = listFiles(...pathspecs);
 const modules = new Set(sources.map(source => source.split('/src/')[0]));

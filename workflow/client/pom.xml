@@ -42,53 +42,27 @@
         </configuration>
       </plugin>
       <plugin>
+        <!-- Classes that use the class file API or scoped values. Only nodes and compilers load those;
+             other code checks JavaRelease first (Java25BoundaryTest). -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <version>3.6.1</version>
+        <executions>
+          <execution>
+            <goals><goal>add-source</goal></goals>
+            <configuration><sources><source>src/main/java25</source></sources></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Excludes classes that use the class file API or scoped values. Only nodes and compilers load those;
-                 other code checks JavaRelease first. -->
             <id>clients</id>
             <phase>compile</phase>
             <configuration>
-              <excludes>
-                <exclude>io/raftoral/workflow/Current.java</exclude>
-                <exclude>io/raftoral/workflow/base/InheritedScope.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/Annotated.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/ClassIndex.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/CodeFingerprint.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/FieldReaders.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/MarkerScanner.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/ParameterNames.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/PayloadScanner.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/RecordCode.java</exclude>
-                <exclude>io/raftoral/workflow/lint/javac/Comp*.java</exclude>
-                <exclude>io/raftoral/workflow/lint/scan/**</exclude>
-                <exclude>io/raftoral/workflow/analysis/**</exclude>
-                <exclude>io/raftoral/workflow/bytecode/SourceNames.java</exclude>
-                <exclude>io/raftoral/workflow/annotated/PlainValues.java</exclude>
-                <exclude>io/raftoral/workflow/annotated/Registration*.java</exclude>
-                <exclude>io/raftoral/workflow/weave/Bridges.java</exclude>
-                <exclude>io/raftoral/workflow/weave/CatchBlocks.java</exclude>
-                <exclude>io/raftoral/workflow/weave/ClassWeaver.java</exclude>
-                <exclude>io/raftoral/workflow/weave/WeavingGroup.java</exclude>
-                <exclude>io/raftoral/workflow/weave/EffectChecks.java</exclude>
-                <exclude>io/raftoral/workflow/weave/EffectSite.java</exclude>
-                <exclude>io/raftoral/workflow/weave/FieldChecks.java</exclude>
-                <exclude>io/raftoral/workflow/weave/FinallyInserter.java</exclude>
-                <exclude>io/raftoral/workflow/weave/HandlerReader.java</exclude>
-                <exclude>io/raftoral/workflow/weave/LoadTimeWeaver.java</exclude>
-                <exclude>io/raftoral/workflow/weave/LocalsShift.java</exclude>
-                <exclude>io/raftoral/workflow/weave/MergedOptions.java</exclude>
-                <exclude>io/raftoral/workflow/weave/Nests.java</exclude>
-                <exclude>io/raftoral/workflow/weave/Problems.java</exclude>
-                <exclude>io/raftoral/workflow/weave/ShapeReader.java</exclude>
-                <exclude>io/raftoral/workflow/weave/SpanAnnotations.java</exclude>
-                <exclude>io/raftoral/workflow/weave/Twin.java</exclude>
-                <exclude>io/raftoral/workflow/weave/WeaveMain.java</exclude>
-                <exclude>io/raftoral/workflow/weave/ServiceCalls.java</exclude>
-                <exclude>io/raftoral/workflow/weave/WriteMonitor.java</exclude>
-              </excludes>
+              <compileSourceRoots><root>${project.build.sourceDirectory}</root></compileSourceRoots>
             </configuration>
           </execution>
         </executions>

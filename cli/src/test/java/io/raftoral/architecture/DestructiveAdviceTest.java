@@ -32,8 +32,8 @@ class DestructiveAdviceTest {
   void adviceToReplaceDataSaysToKeepTheOldDirectory() throws IOException {
     List<String> messages = new ArrayList<>();
     for (String module : MODULES) {
-      try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
-        for (Path file : files.filter(Files::isRegularFile).toList()) {
+      try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main"))) {
+        for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {
           Stream.of(Files.readString(file).split(";\n"))
               .map(statement -> file.getFileName() + ": " + literals(statement))
               .forEach(messages::add);

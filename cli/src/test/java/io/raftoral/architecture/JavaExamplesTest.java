@@ -52,7 +52,7 @@ class JavaExamplesTest {
     files.sort(comparing(file -> !file.contains("/manual/") && !file.startsWith("examples/")));
     for (String file : files) {
       // The default build does not compile the benchmarks of other systems.
-      if (file.matches("(?!benchmarks/peers/).*/src/(main|test)/java/.*\\.java")) {
+      if (file.matches("(?!benchmarks/peers/).*/src/(main|test)/java(25)?/.*\\.java")) {
         sources.add(tokens(Files.readString(ROOT.resolve(file))));
       } else if (file.matches("(?!docs/decisions/).*\\.md")) {
         pages.add(file);
