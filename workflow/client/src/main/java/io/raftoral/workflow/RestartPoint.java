@@ -3,6 +3,7 @@ package io.raftoral.workflow;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RestartJournal.Step;
 import io.raftoral.workflow.RestartPlan.State;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.RestartWarnings;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -116,7 +117,9 @@ final class RestartPoint {
         point.position,
         point.doubt.isEmpty() ? "" : warning + point.doubt + point.childAdvice(client),
         point.positionRequired
-            || (!point.doubt.isEmpty() && client.edition(id, description.summary().run()) >= 2),
+            || (!point.doubt.isEmpty()
+                && EditionFeature.CAUTIOUS_RESTARTS.isIn(
+                    client.edition(id, description.summary().run()))),
         point.steps.stream().map(Step::preview).toList());
   }
 

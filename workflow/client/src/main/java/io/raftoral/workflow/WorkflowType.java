@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.LambdaSites;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.lang.reflect.Type;
@@ -314,9 +315,14 @@ public record WorkflowType<I, O extends @Nullable Object>(
    *     declares a {@linkplain #withScheduling scheduler}
    */
   public WorkflowType<I, O> withEdition(int edition) {
-    if (edition != 1 && edition != 2) {
+    if (edition < 1 || edition > EditionFeature.NEWEST_EDITION) {
       throw new ConfigurationException(
-          "workflow type " + name + ": edition must be 1 or 2, but is " + edition);
+          "workflow type "
+              + name
+              + ": edition must be "
+              + EditionFeature.EDITIONS
+              + ", but is "
+              + edition);
     }
     return withDeclarations(declarations().scheduling, edition);
   }
@@ -343,11 +349,13 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   private WorkflowType<I, O> withDeclarations(Scheduling scheduling, int edition) {
     boolean automatic = scheduling == Scheduling.AUTOMATIC;
-    if (edition == 2 && !automatic) {
+    if (EditionFeature.ALWAYS_COOPERATIVE.isIn(edition) && !automatic) {
       throw new ConfigurationException(
           "workflow type "
               + name
-              + " declares a scheduler, but edition 2 is always cooperative: remove"
+              + " declares a scheduler, but edition "
+              + edition
+              + " is always cooperative: remove"
               + " withScheduling(…). Open runs keep their scheduler");
     }
     return new WorkflowType<>(
@@ -370,7 +378,9 @@ public record WorkflowType<I, O extends @Nullable Object>(
    * in edition 2.
    */
   public Scheduling scheduling() {
-    return edition() == 2 ? Scheduling.COOPERATIVE : declarations().scheduling;
+    return EditionFeature.ALWAYS_COOPERATIVE.isIn(edition())
+        ? Scheduling.COOPERATIVE
+        : declarations().scheduling;
   }
 
   private DeclaredCode<I, O> declarations() {

@@ -1,11 +1,11 @@
 package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.StateKey;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -30,7 +30,7 @@ final class EffectArguments {
   void recordWritten(StateKey key, byte[] value) {
     if (key.isRunInfo()) {
       RunInfo run = RecordCodec.decodeInfo(key.run(), value);
-      if (run.has(RunFeature.CHANGED_VALUE_REPORTS)) {
+      if (run.has(EditionFeature.CHANGED_VALUE_REPORTS)) {
         workflowIds.put(key.run(), run.workflowId());
       }
     } else if (key.isJournal()) {

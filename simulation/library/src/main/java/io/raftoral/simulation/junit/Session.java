@@ -25,6 +25,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.operation.MutationListener;
@@ -737,7 +738,7 @@ final class Session {
 
         @Override
         public void warned(String workflowId, long run, int edition, RunWarning warning) {
-          if (edition >= 2) {
+          if (EditionFeature.WARNINGS_FAIL_TESTS.isIn(edition)) {
             userErrors.warned(node, workflowId, warning);
           }
         }

@@ -3,6 +3,7 @@ package io.raftoral.workflow.annotated;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.UnwrittenFields;
@@ -105,7 +106,7 @@ final class PayloadChecks {
       return;
     }
     String unwritten = UnwrittenFields.find(type);
-    if (unwritten != null && edition >= 2) {
+    if (unwritten != null && EditionFeature.REJECTED_VALUE_LOSS.isIn(edition)) {
       problems.add(what + ": " + unwritten);
       return;
     }
@@ -117,7 +118,8 @@ final class PayloadChecks {
               + (type instanceof Class<?> plain ? plain.getSimpleName() : type)
               + ": "
               + problem;
-      if (edition < 2 && OLDEST_FORMAT.roundTrip(type).isEmpty()) {
+      if (!EditionFeature.REJECTED_VALUE_LOSS.isIn(edition)
+          && OLDEST_FORMAT.roundTrip(type).isEmpty()) {
         // Only a warning, so that a working service still starts after an upgrade.
         LintWarnings.warn(LOG, message);
       } else {

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.payload;
 
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.base.EditionFeature;
 import java.io.ByteArrayOutputStream;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -185,7 +186,7 @@ public final class Payloads {
    * edition 1 logs a warning. Do not use it for the result of work that is already done.
    */
   public Payloads inEdition(int edition) {
-    return edition >= 2 ? rejecting : this;
+    return EditionFeature.REJECTED_VALUE_LOSS.isIn(edition) ? rejecting : this;
   }
 
   /**

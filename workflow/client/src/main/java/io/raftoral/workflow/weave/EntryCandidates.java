@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.KotlinCode;
 import io.raftoral.workflow.weave.WorkflowShape.Method;
 import java.lang.reflect.Modifier;
@@ -98,7 +99,7 @@ public final class EntryCandidates {
 
   private List<Method> left(Map<String, Method> publicMethods, boolean inKotlin, int edition) {
     boolean onlyAccessorsArePublic =
-        edition == 2
+        EditionFeature.NON_PUBLIC_ENTRY_METHODS.isIn(edition)
             && !nonPublicMethods.isEmpty()
             && publicMethods.values().stream().allMatch(this::isAccessor);
     Map<String, Method> candidates =

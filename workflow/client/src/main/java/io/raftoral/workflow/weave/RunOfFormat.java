@@ -1,6 +1,7 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.wire.RunFeature;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +16,11 @@ public interface RunOfFormat extends WorkflowContext {
   /** Returns the edition in which the run started, which may be older than the code's. */
   int edition();
 
-  /** Whether the run has a behaviour that depends on its format or edition. */
+  /** Whether the run has a behaviour that depends on its format. */
   boolean has(RunFeature feature);
+
+  /** Whether the run's edition has a feature. */
+  boolean has(EditionFeature feature);
 
   /**
    * Called before the code receives an exception that was rebuilt from a side effect's recorded

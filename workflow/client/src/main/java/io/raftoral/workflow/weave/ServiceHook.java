@@ -2,6 +2,7 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.wire.RunFeature;
 import org.jspecify.annotations.Nullable;
 
@@ -13,8 +14,8 @@ public final class ServiceHook {
   public static boolean isStep(String effect, boolean atMostOnce) {
     RunOfFormat run = currentRun();
     return run != null
-        && (run.has(RunFeature.SERVICE_STEPS)
-            || hasEditionTwoCode(run) && !run.hasSkipped(effect, atMostOnce));
+        && (run.has(EditionFeature.SERVICE_STEPS)
+            || hasWovenServiceCalls(run) && !run.hasSkipped(effect, atMostOnce));
   }
 
   /**
@@ -28,11 +29,11 @@ public final class ServiceHook {
         && (run.has(RunFeature.DEFAULT_ARGUMENT_STEPS) || !run.hasSkipped(effect, atMostOnce));
   }
 
-  private static boolean hasEditionTwoCode(RunOfFormat run) {
+  private static boolean hasWovenServiceCalls(RunOfFormat run) {
     Object workflow = run.workflowObject();
     DistributedWorkflow declared =
         workflow == null ? null : workflow.getClass().getAnnotation(DistributedWorkflow.class);
-    return declared != null && declared.edition() == 2;
+    return declared != null && EditionFeature.WOVEN_SERVICE_CALLS.isIn(declared.edition());
   }
 
   /** Reports a call that every replica executes, if workflow code makes it. */

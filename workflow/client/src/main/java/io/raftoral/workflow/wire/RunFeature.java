@@ -1,9 +1,9 @@
 package io.raftoral.workflow.wire;
 
 /**
- * The table of behaviours that depend on the {@link Format} and the edition in which a run started.
- * Neither changes, so every replay of the run behaves the same. See {@link FormatFeature} for the
- * group's format.
+ * The table of behaviours that depend on the {@link Format} in which a run started. That never
+ * changes, so every replay of the run behaves the same. See {@link FormatFeature} for the group's
+ * format, and {@link io.raftoral.workflow.base.EditionFeature} for editions.
  *
  * <p>Any change that workflow code can observe during a replay needs a row: a new step or refusal,
  * a more lenient check, or another class, cause or message of an exception. Query it with the run's
@@ -102,54 +102,6 @@ public enum RunFeature {
   /** A fork in a compensation does not hide a later cancellation. */
   CANCEL_AFTER_COMPENSATION_FORK(Format.SIXTH, Scope.JOURNAL),
 
-  /** Cancelled code starts no unshielded step, and its continuation is cancelled too. */
-  PERSISTENT_CANCELLATION(Format.SIXTH, Scope.EDITION_2),
-
-  /** A cancellation interrupts a signal that waits for space in its target's inbox. */
-  CANCELLABLE_SENDS(Format.SIXTH, Scope.EDITION_2),
-
-  /** A signal is refused if its target has ended by the time it is applied. */
-  CONFIRMED_SENDS(Format.SIXTH, Scope.EDITION_2),
-
-  /** Start messages are handled before the run's first step. */
-  EAGER_START_MESSAGES(Format.SIXTH, Scope.EDITION_2),
-
-  /** Later messages may be handled before code resumes from the message that it awaited. */
-  MESSAGES_BEFORE_RESUMING(Format.SIXTH, Scope.EDITION_2),
-
-  /** The run waits for its handlers before it ends. */
-  AWAITED_HANDLERS(Format.SIXTH, Scope.EDITION_2),
-
-  /** A signal handler's exception does not interrupt the main code. */
-  ISOLATED_HANDLER_FAILURES(Format.SIXTH, Scope.EDITION_2),
-
-  /** A handler is not part of the cleanup during which its message arrives. */
-  UNSHIELDED_HANDLERS(Format.SIXTH, Scope.EDITION_2),
-
-  /** All shielded code defers a handler's exception, not only compensations. */
-  SHIELDS_DEFER_HANDLER_FAILURES(Format.SIXTH, Scope.EDITION_2),
-
-  /** A branch cancels its open children if another branch decides the join. */
-  LOSERS_CANCEL_CHILDREN(Format.SIXTH, Scope.EDITION_2),
-
-  /** A child's ID must be unused, unless a run before any number of restarts started that child. */
-  EXCLUSIVE_CHILD_IDS(Format.SIXTH, Scope.EDITION_2),
-
-  /** Calls of services' side effects are steps. */
-  SERVICE_STEPS(Format.SIXTH, Scope.EDITION_2),
-
-  /** The run blocks if a side effect produces state that its recorded outcome lacks. */
-  UNRECORDED_STATE_BLOCKS(Format.SIXTH, Scope.EDITION_2),
-
-  /** Rebuilding an exception also restores the fields of classes that are closed to reflection. */
-  REBUILT_CLOSED_FIELDS(Format.SIXTH, Scope.EDITION_2),
-
-  /** A replayed query of a finished run fails if the code no longer ends as recorded. */
-  STRICT_FINISHED_QUERIES(Format.SIXTH, Scope.EDITION_2),
-
-  /** Values and arguments that differ from the recorded ones are reported. */
-  CHANGED_VALUE_REPORTS(Format.SIXTH, Scope.EDITION_2),
-
   /** The run records the format in which its journal was started. */
   JOURNAL_FORMAT(Format.SEVENTH, Scope.RUN),
 
@@ -215,10 +167,7 @@ public enum RunFeature {
      * Runs whose journal started in the format, which must be 6 or later. A restart copies entries
      * into a run of the current format, and they have to replay as they were written.
      */
-    JOURNAL,
-
-    /** Like {@link #JOURNAL}, in edition 2 only. */
-    EDITION_2
+    JOURNAL
   }
 
   private final int since;
@@ -230,11 +179,10 @@ public enum RunFeature {
   }
 
   /** Whether a run has this feature. */
-  public boolean isEnabled(int runFormat, int journalFormat, int edition) {
+  public boolean isEnabled(int runFormat, int journalFormat) {
     return switch (scope) {
       case RUN -> isIn(runFormat);
       case JOURNAL -> isIn(journalFormat);
-      case EDITION_2 -> isIn(journalFormat) && edition >= 2;
     };
   }
 

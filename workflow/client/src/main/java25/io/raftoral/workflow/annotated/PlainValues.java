@@ -5,6 +5,7 @@ import io.raftoral.workflow.WorkflowQuery;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.LibraryCode;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
@@ -133,7 +134,8 @@ final class PlainValues {
       String workflow, List<Finding> findings, LintPolicy policy, int edition) {
     List<String> errors = new ArrayList<>();
     for (Finding each : findings) {
-      Severity severity = policy.atRegistration(each.rule(), edition == 1);
+      Severity severity =
+          policy.atRegistration(each.rule(), !EditionFeature.STRICT_REGISTRATION.isIn(edition));
       if (severity == Severity.ERROR) {
         errors.add(each.plainMessage());
       } else if (severity == Severity.WARNING

@@ -11,6 +11,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
@@ -60,10 +61,12 @@ public final class Registration {
   private Registration(WorkflowClass workflow, Class<?> woven, Object[] dependencies) {
     this.workflow = workflow;
     Class<?> type = workflow.type();
-    boolean isEditionTwo = type.getAnnotation(DistributedWorkflow.class).edition() == 2;
+    boolean checksWrites =
+        EditionFeature.UNRECORDED_STATE_BLOCKS.isIn(
+            type.getAnnotation(DistributedWorkflow.class).edition());
     objects =
         new WorkflowObject(
-            type, woven, dependencies, isEditionTwo ? RegistrationLint.ownedState(type) : Set.of());
+            type, woven, dependencies, checksWrites ? RegistrationLint.ownedState(type) : Set.of());
     entry = objects.method(workflow.entry());
     handlers = workflow.handlers().stream().filter(each -> !isReplaced(type, each)).toList();
   }
@@ -114,7 +117,7 @@ public final class Registration {
     RegistrationLint.checkValues(type, payloads);
     Registration registration = new Registration(workflow, woven, dependencies);
     WorkflowType<Object, Object> plain = workflow.plain(registration.new Code());
-    if (plain.edition() == 2) {
+    if (EditionFeature.WOVEN_SERVICE_CALLS.isIn(plain.edition())) {
       for (Method effect : ServiceCalls.check(type)) {
         checkResult(effect);
         Arrays.stream(dependencies)

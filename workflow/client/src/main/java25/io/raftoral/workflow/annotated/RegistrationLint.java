@@ -6,6 +6,7 @@ import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
@@ -84,8 +85,8 @@ final class RegistrationLint {
     StateLint state = StateLint.of(index, model, Application.loadedWith(type, name));
     state.addNotes(scanned.notes());
     List<Finding> findings = state.withoutSafeSharing(scanned.findings());
-    // No released program declares edition 2, so it needs no leniency.
-    boolean isLenient = ShapeReader.declaredEdition(model) != 2;
+    boolean isLenient =
+        !EditionFeature.STRICT_REGISTRATION.isIn(ShapeReader.declaredEdition(model));
     for (Finding finding : findings) {
       if (policy.atRegistration(finding.rule(), isLenient && finding.isWarnOnly())
           == Severity.WARNING) {
@@ -226,7 +227,7 @@ final class RegistrationLint {
     for (PlainCode each :
         model == null
             ? List.<PlainCode>of()
-            : type.edition() == 2
+            : EditionFeature.STRICT_REGISTRATION.isIn(type.edition())
                 ? PlainCode.of(shared.index, model, code)
                 : PlainCode.in(shared.index, model)) {
       if (each.workflow().isEmpty() || each.workflow().equals(type.name())) {

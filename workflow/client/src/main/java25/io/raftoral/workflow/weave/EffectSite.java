@@ -15,6 +15,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.KotlinCode;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Generics;
@@ -395,7 +396,7 @@ final class EffectSite {
   private Rebuilder exceptionsOf(WorkflowContext context) {
     return context instanceof RunOfFormat run
         ? exceptions.forRun(
-            run.has(RunFeature.LOSSLESS_VALUES), run.has(RunFeature.REBUILT_CLOSED_FIELDS))
+            run.has(RunFeature.LOSSLESS_VALUES), run.has(EditionFeature.REBUILT_CLOSED_FIELDS))
         : exceptions;
   }
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
@@ -118,16 +119,21 @@ public final class ShapeReader {
 
   private void checkEdition(Annotation annotation) {
     int edition = declaredEdition(model);
-    if (edition < 0 || edition > 2) {
-      problem(model, "", className + ": edition must be 1 or 2, but is " + edition);
+    if (edition < 0 || edition > EditionFeature.NEWEST_EDITION) {
+      problem(
+          model,
+          "",
+          className + ": edition must be " + EditionFeature.EDITIONS + ", but is " + edition);
     }
-    if (edition == 2
+    if (EditionFeature.ALWAYS_COOPERATIVE.isIn(edition)
         && !Annotated.constant(annotation, "scheduling", "AUTOMATIC").equals("AUTOMATIC")) {
       problem(
           model,
           "",
           className
-              + " declares a scheduler, but edition 2 is always cooperative: remove \"scheduling\"."
+              + " declares a scheduler, but edition "
+              + edition
+              + " is always cooperative: remove \"scheduling\"."
               + " Open runs keep their scheduler");
     }
   }

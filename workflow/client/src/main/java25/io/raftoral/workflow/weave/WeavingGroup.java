@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.constantpool.ClassEntry;
@@ -19,7 +20,7 @@ import java.util.Set;
 public final class WeavingGroup {
   private final ClassIndex index;
   private final Map<String, String> names = new LinkedHashMap<>();
-  private boolean isEditionTwo;
+  private boolean weavesServiceCalls;
 
   private WeavingGroup(ClassIndex index) {
     this.index = index;
@@ -45,7 +46,8 @@ public final class WeavingGroup {
 
   private void collect(String workflow) {
     List<ClassModel> lineage = index.lineage(model(index, workflow));
-    isEditionTwo = ShapeReader.declaredEdition(lineage.getFirst()) == 2;
+    weavesServiceCalls =
+        EditionFeature.WOVEN_SERVICE_CALLS.isIn(ShapeReader.declaredEdition(lineage.getFirst()));
     int top = 0;
     for (int i = 0; i < lineage.size(); i++) {
       if (ClassWeaver.isPart(lineage.get(i))) {
@@ -53,7 +55,7 @@ public final class WeavingGroup {
       }
     }
     // An annotated superclass may already have a twin, whose own superclass cannot change.
-    if (top == 0 && isEditionTwo) {
+    if (top == 0 && weavesServiceCalls) {
       for (int i = 1; i < lineage.size(); i++) {
         top = new ServiceCalls(index, lineage.get(i)).effects().isEmpty() ? top : i;
       }
@@ -116,7 +118,7 @@ public final class WeavingGroup {
         return true;
       }
     }
-    return isEditionTwo && !new ServiceCalls(index, model).effects().isEmpty();
+    return weavesServiceCalls && !new ServiceCalls(index, model).effects().isEmpty();
   }
 
   private boolean extendsWoven(String name) {

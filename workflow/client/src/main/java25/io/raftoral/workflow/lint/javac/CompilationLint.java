@@ -6,6 +6,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Severity;
@@ -143,9 +144,12 @@ final class CompilationLint implements TaskListener {
     List<PlainCode> workflows = PlainCode.in(index, model);
     List<Integer> editions = declaredEditions(model);
     // Registration checks a class whose types have different editions.
-    int edition = editions.size() >= workflows.size() && !editions.contains(1) ? 2 : 1;
+    int edition =
+        editions.size() >= workflows.size() ? editions.stream().min(Integer::compare).orElse(1) : 1;
     Scheduling scheduling =
-        editions.contains(2) ? Scheduling.COOPERATIVE : declaredScheduling(model);
+        editions.stream().anyMatch(EditionFeature.ALWAYS_COOPERATIVE::isIn)
+            ? Scheduling.COOPERATIVE
+            : declaredScheduling(model);
     for (PlainCode code : workflows) {
       if (editions.isEmpty() && !code.workflow().isEmpty()) {
         noteUndeclaredEdition(model, code.workflow(), false);

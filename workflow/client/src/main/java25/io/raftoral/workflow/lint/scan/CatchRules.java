@@ -3,6 +3,7 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.analysis.StepSites;
 import io.raftoral.workflow.analysis.StepSites.Failure;
 import io.raftoral.workflow.analysis.StepSites.Step;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.Opcode;
@@ -50,7 +51,7 @@ final class CatchRules {
       if (type(caught).equals(EFFECT_FAILED)) {
         rules.checkWrapperCatch(caught);
       } else if (rules.receivesCancellation(caught)) {
-        if (edition == 2) {
+        if (EditionFeature.PERSISTENT_CANCELLATION.isIn(edition)) {
           rules.checkCleanup(caught);
         } else {
           rules.checkLoop(caught);

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.lint.scan;
 
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -59,7 +60,9 @@ final class EffectVisibility {
     this.index = index;
     this.workflow = workflow;
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
-    weavesCalls = model != null && ShapeReader.declaredEdition(model) == 2;
+    weavesCalls =
+        model != null
+            && EditionFeature.WOVEN_SERVICE_CALLS.isIn(ShapeReader.declaredEdition(model));
     isWovenByBuild = model != null && WeavingGroup.isWoven(model);
   }
 

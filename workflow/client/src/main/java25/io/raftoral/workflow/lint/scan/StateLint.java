@@ -11,6 +11,7 @@ import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.analysis.StateRules;
 import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.analysis.StepSites;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -74,7 +75,7 @@ public final class StateLint {
     this.edition = edition;
     rules = new StateRules(trace);
     cooperative =
-        edition == 2
+        EditionFeature.ALWAYS_COOPERATIVE.isIn(edition)
             || declaredScheduling == Scheduling.COOPERATIVE
             || declaredScheduling == Scheduling.AUTOMATIC && rules.threadsReason() == null;
   }
@@ -164,7 +165,7 @@ public final class StateLint {
     checkInjection();
     checkUpdatesThatContinue();
     checkRepeatedMessages();
-    if (edition == 2) {
+    if (EditionFeature.STATE_LINT_ERRORS.isIn(edition)) {
       checkQueries();
       checkEarlyDrain();
     }
@@ -210,7 +211,7 @@ public final class StateLint {
     Set<Target> reported =
         rules.targets(
             each ->
-                edition != 2
+                !EditionFeature.STATE_LINT_ERRORS.isIn(edition)
                     && each.is(Kind.READ, Role.QUERY)
                     && each.target().storage() == Storage.PLAIN_FIELD);
     exactTrace.effectWrites.forEach(
@@ -223,7 +224,7 @@ public final class StateLint {
                     : "field " + write.target().name();
             add(
                 Rule.REPLICATED,
-                inEditionTwo(Enforcement.NEVER),
+                enforcedOr(Enforcement.NEVER),
                 write.in(),
                 write.line(),
                 "side effect "
@@ -357,7 +358,7 @@ public final class StateLint {
     for (StepSites.InMethod steps : exactTrace.steps.methods()) {
       reportCatches(
           steps.method(),
-          inEditionTwo(Enforcement.NEVER),
+          enforcedOr(Enforcement.NEVER),
           CatchRules.check(trace.index, steps, edition));
       reportCatches(
           steps.method(), Enforcement.NEVER, CatchRules.missedTimeouts(trace.index, steps));
@@ -392,23 +393,25 @@ public final class StateLint {
         "it has one attempt and no timeout; add @SideEffectDefaults to the class that declares it");
   }
 
-  /** Enforces a finding in edition 2. */
-  private Enforcement inEditionTwo(Enforcement otherwise) {
-    return edition == 2 ? Enforcement.BY_DEFAULT : otherwise;
+  /** Enforces a finding, except in edition 1. */
+  private Enforcement enforcedOr(Enforcement otherwise) {
+    return EditionFeature.STATE_LINT_ERRORS.isIn(edition) ? Enforcement.BY_DEFAULT : otherwise;
   }
 
   private void checkFirstStep() {
-    if (edition != 2 && cooperative && Initialization.of(trace, rules).handlesMessages()) {
+    if (!EditionFeature.EAGER_START_MESSAGES.isIn(edition)
+        && cooperative
+        && Initialization.of(trace, rules).handlesMessages()) {
       return;
     }
     report(
         Rule.WAIT,
-        inEditionTwo(Enforcement.ON_REQUEST),
+        enforcedOr(Enforcement.ON_REQUEST),
         rules.readsBeforeHandlers(),
         each -> each.target().name() + " is used before any handler has run",
         "only handlers change it, and even a signal or update sent with the start is not handled until the entry method's"
             + " first wait or side effect; first wait for the message with Workflow.await(() -> …),"
-            + (edition == 2
+            + (EditionFeature.EAGER_START_MESSAGES.isIn(edition)
                 ? " or with Workflow.await(Workflow::handlersFinished) if it is optional,"
                 : "")
             + " or assign the initial value in the entry method");
@@ -428,7 +431,7 @@ public final class StateLint {
         rules.targets(each -> each.changes() && each.context().isHandler());
     report(
         Rule.THREAD,
-        inEditionTwo(Enforcement.ON_REQUEST),
+        enforcedOr(Enforcement.ON_REQUEST),
         rules.select(
             each ->
                 each.kind() == Kind.ASSIGN_STALE

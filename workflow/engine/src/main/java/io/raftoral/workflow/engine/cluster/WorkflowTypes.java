@@ -7,6 +7,7 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
@@ -236,7 +237,7 @@ public final class WorkflowTypes {
   }
 
   private static boolean isCooperative(WorkflowType<?, ?> type) {
-    if (type.edition() >= 2) {
+    if (EditionFeature.ALWAYS_COOPERATIVE.isIn(type.edition())) {
       return true;
     }
     return type.scheduling() == Scheduling.AUTOMATIC

@@ -9,6 +9,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Verified;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.operation.AttemptFacts.Body;
@@ -22,7 +23,6 @@ import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -323,7 +323,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
    */
   private Result encodeResult(String what, @Nullable T value) {
     Result result = attempt.codec.encode(what, value);
-    String loss = context.has(RunFeature.UNRECORDED_STATE_BLOCKS) ? findLoss(value, result) : null;
+    String loss =
+        context.has(EditionFeature.UNRECORDED_STATE_BLOCKS) ? findLoss(value, result) : null;
     if (loss != null) {
       attempt.reportUnrecordedState(
           RunWarning.CODE, what + " does not survive a JSON round trip: " + loss);

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.InboxIndex;
@@ -11,7 +12,6 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -245,7 +245,7 @@ final class BranchWaits {
       boolean byCondition = isCondition && outcome == null;
       boolean overtaken = handleOvertakingMessages(branch);
       // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
-      if (context.has(RunFeature.MESSAGES_BEFORE_RESUMING)
+      if (context.has(EditionFeature.MESSAGES_BEFORE_RESUMING)
           || !(byCondition || outcome instanceof Outcome.Received)) {
         context.lastTurn().onResumed(branch);
       }

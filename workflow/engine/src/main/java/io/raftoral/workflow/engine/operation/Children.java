@@ -9,6 +9,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.replica.Operation;
@@ -118,7 +119,7 @@ final class Children {
     if (context.info().lineage().wasRestarted()) {
       usedSinceRestart.add(id);
     }
-    if (context.has(RunFeature.LOSERS_CANCEL_CHILDREN)
+    if (context.has(EditionFeature.LOSERS_CANCEL_CHILDREN)
         && outcome instanceof Outcome.ChildStarted started
         && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
       openOf(context.branch().path()).add(id);
@@ -320,7 +321,7 @@ final class Children {
       }
     }
     RunInfo known = reader.info(start.workflowId());
-    if (context.has(RunFeature.EXCLUSIVE_CHILD_IDS)) {
+    if (context.has(EditionFeature.EXCLUSIVE_CHILD_IDS)) {
       if (known != null && isFromBeforeRestart(known)) {
         // A finished child is replaced, and an open one is adopted.
         return reader.isOpen(known.workflowId(), known.run())

@@ -5,6 +5,7 @@ import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -274,7 +275,7 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /** Reports state that the effect has produced and that its outcome lacks. */
   void reportUnrecordedState(String kind, String problem) {
-    if (context.has(RunFeature.UNRECORDED_STATE_BLOCKS)) {
+    if (context.has(EditionFeature.UNRECORDED_STATE_BLOCKS)) {
       branch
           .journal()
           .annotateNext(

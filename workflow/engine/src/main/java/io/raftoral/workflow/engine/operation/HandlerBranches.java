@@ -8,6 +8,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
@@ -131,7 +132,7 @@ final class HandlerBranches {
     BranchScope scope = registeringBranch.scope();
     boolean continues = thrown instanceof ContinueAsNew;
     boolean isRethrown =
-        !isDraining && (continues || !context.has(RunFeature.ISOLATED_HANDLER_FAILURES));
+        !isDraining && (continues || !context.has(EditionFeature.ISOLATED_HANDLER_FAILURES));
     boolean isStep =
         context.has(RunFeature.DEFERRED_HANDLER_FAILURES)
             && context.scheduler().allowsStepsInHandlers()
@@ -226,7 +227,7 @@ final class HandlerBranches {
     BranchTurn turn = branch.requireTurn();
     turn.yieldToOthers();
     while (isMain
-        && context.has(RunFeature.AWAITED_HANDLERS)
+        && context.has(EditionFeature.AWAITED_HANDLERS)
         && !turn.areChildrenAwaitingConditions()) {
       try {
         context.waits().awaitHandlers(turn::areChildrenAwaitingConditions);

@@ -6,6 +6,7 @@ import io.raftoral.workflow.RefusedException.Code;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
@@ -22,7 +23,6 @@ import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -96,7 +96,7 @@ final class MessageSender {
    * Whether this replica has just sent a signal that the applier refuses if the target has ended.
    */
   private boolean needsVerdict(MessageSent sent) {
-    return context.has(RunFeature.CONFIRMED_SENDS)
+    return context.has(EditionFeature.CONFIRMED_SENDS)
         && sent.refusal() == null
         && !sent.isCancel()
         && context.branch().journal().hasBeenActive();
@@ -126,7 +126,7 @@ final class MessageSender {
     StateReader reader = context.services().reader();
     for (long waitedMs = 0; waitedMs < FULL_INBOX_TIMEOUT_MS; waitedMs += PAUSE_MS) {
       String cancel = branch.scope().pendingCancel();
-      if (cancel != null && !message.isCancel() && context.has(RunFeature.CANCELLABLE_SENDS)) {
+      if (cancel != null && !message.isCancel() && context.has(EditionFeature.CANCELLABLE_SENDS)) {
         return new Outcome.Cancelled(cancel);
       }
       RunInfo target = reader.info(id);

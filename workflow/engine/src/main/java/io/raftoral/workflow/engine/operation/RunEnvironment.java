@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -68,6 +69,11 @@ abstract class RunEnvironment {
   }
 
   public boolean has(RunFeature feature) {
+    return info.has(feature);
+  }
+
+  /** Whether the run's edition has a feature. */
+  public boolean has(EditionFeature feature) {
     return info.has(feature);
   }
 

@@ -6,6 +6,7 @@ import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
@@ -496,7 +497,7 @@ public final class BranchJournal {
                 services::sealOrRedact));
     if (host.servesQueries()
         && entry.outcome() instanceof Outcome.Ended
-        && !host.info().has(RunFeature.STRICT_FINISHED_QUERIES)
+        && !host.info().has(EditionFeature.STRICT_FINISHED_QUERIES)
         && !blocker.hasDeferredProblem()) {
       branch.incarnation().guard().parkAtAppendedStep(branch, problem);
     }

@@ -13,6 +13,7 @@ import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.ApplicationFrames;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Result;
@@ -242,7 +243,7 @@ public final class BranchScope {
     sagaSteps = parent == null || kind == Kind.HANDLER ? null : parent.sagaSteps;
     // In edition 2, a handler is not part of the cleanup during which its message arrives.
     BranchScope enclosing =
-        kind == Kind.HANDLER && host.info().has(RunFeature.UNSHIELDED_HANDLERS) ? null : parent;
+        kind == Kind.HANDLER && host.info().has(EditionFeature.UNSHIELDED_HANDLERS) ? null : parent;
     forkedInShield =
         parent != null && (parent.forkedInShield || enclosing != null && enclosing.shieldDepth > 0);
     outerCancelDelivered = forkedInShield || enclosing != null && enclosing.wasCancelled();
@@ -494,8 +495,8 @@ public final class BranchScope {
   public void refuseIfCancelled(Operation operation) {
     if (shieldDepth == 0
         && observedCancel != null
-        && host.info().has(RunFeature.PERSISTENT_CANCELLATION)) {
-      if (host.code().edition() < 2) {
+        && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
+      if (!EditionFeature.PERSISTENT_CANCELLATION.isIn(host.code().edition())) {
         branch
             .journal()
             .blocker()
@@ -522,7 +523,7 @@ public final class BranchScope {
 
   /** In edition 2, throws the cancellation that the code has received earlier, if there is one. */
   public void throwIfStillCancelled() {
-    if (observedCancel != null && host.info().has(RunFeature.PERSISTENT_CANCELLATION)) {
+    if (observedCancel != null && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
       branch.incarnation().checkAlive();
       if (++refusals >= MAX_REFUSALS) {
         throw new CancelledCodeAborted(observedCancel);
@@ -540,7 +541,7 @@ public final class BranchScope {
     if (shieldDepth == 0
         && (hasRefusedStep || parent != null && !isHandler())
         && observedCancel != null
-        && host.info().has(RunFeature.PERSISTENT_CANCELLATION)) {
+        && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
       throw new WorkflowCancelledException(observedCancel);
     }
   }
@@ -817,7 +818,7 @@ public final class BranchScope {
   /** Whether the exceptions of handlers have to wait, because they would abandon cleanup. */
   public boolean defersHandlerFailures() {
     int depth =
-        host.info().has(RunFeature.SHIELDS_DEFER_HANDLER_FAILURES)
+        host.info().has(EditionFeature.SHIELDS_DEFER_HANDLER_FAILURES)
             ? shieldDepth
             : compensationDepth;
     return depth > 0 && host.info().has(RunFeature.DEFERRED_HANDLER_FAILURES);

@@ -5,6 +5,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
@@ -14,7 +15,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -128,7 +128,9 @@ public final class QueryReplica {
                               && !concernsValue(end.result()));
           default -> false;
         };
-    return decidedByCode && info().has(RunFeature.STRICT_FINISHED_QUERIES) ? head.status() : null;
+    return decidedByCode && info().has(EditionFeature.STRICT_FINISHED_QUERIES)
+        ? head.status()
+        : null;
   }
 
   /** Whether a result can be stored depends on the node's configuration, which may have changed. */

@@ -6,13 +6,13 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.base.ApplicationFrames;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.RunFeature;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -264,7 +264,7 @@ public final class Watchdog {
      * work. Needs no lock.
      */
     void warnAboutChange(String value) {
-      if (!info.has(RunFeature.CHANGED_VALUE_REPORTS)
+      if (!info.has(EditionFeature.CHANGED_VALUE_REPORTS)
           || changes++ >= MAX_CHANGES_PER_REPLICA
           || loggedChanges.size() >= MAX_LOGGED_CHANGES) {
         return;

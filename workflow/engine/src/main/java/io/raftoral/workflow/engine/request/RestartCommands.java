@@ -6,6 +6,7 @@ import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.replica.Reencryption;
@@ -249,7 +250,7 @@ final class RestartCommands {
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
     // Read before the journal, which the effect enters when it ends. Edition 1 restarts despite it.
     boolean hasEffectInFlight =
-        source.rules().edition() >= 2
+        source.has(EditionFeature.CAUTIOUS_RESTARTS)
             && !head.status().ended()
             && runs.activities(source.run(), Integer.MAX_VALUE).stream()
                 .anyMatch(activity -> activity.kind().equals("effect"));

@@ -8,6 +8,7 @@ import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
@@ -29,7 +30,6 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -298,7 +298,7 @@ public final class Signals {
   void transferToContinuation(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
     copyRecentRequests(from.info, to.info);
     String cancelReason =
-        from.info.has(RunFeature.PERSISTENT_CANCELLATION)
+        from.info.has(EditionFeature.PERSISTENT_CANCELLATION)
             ? from.asks().cancelReason()
             : from.asks().unobservedCancelReason();
     if (cancelReason != null) {

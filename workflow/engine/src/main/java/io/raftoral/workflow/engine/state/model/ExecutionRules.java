@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state.model;
 
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.RunFeature;
 
@@ -19,7 +20,12 @@ public record ExecutionRules(boolean cooperative, int recordedEdition, int journ
   public boolean has(RunFeature feature, int runFormat) {
     // Format 6 recorded an edition, but no journal format.
     int journal = recordedEdition == BEFORE_EDITIONS ? 0 : Math.max(Format.SIXTH, journalFormat);
-    return feature.isEnabled(runFormat, journal, edition());
+    return feature.isEnabled(runFormat, journal);
+  }
+
+  /** Whether the run's edition has a feature. */
+  public boolean has(EditionFeature feature) {
+    return feature.isIn(edition());
   }
 
   /** Returns the run's edition, which may be older than the one that the deployed code declares. */

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.state.model;
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
@@ -577,6 +578,11 @@ public record RunInfo(
   /** Whether the run has a behaviour that depends on its format or edition. */
   public boolean has(RunFeature feature) {
     return rules.has(feature, format);
+  }
+
+  /** Whether the run's edition has a feature. */
+  public boolean has(EditionFeature feature) {
+    return rules.has(feature);
   }
 
   /** Returns the codec that reads this run's input, which may be older than the run. */

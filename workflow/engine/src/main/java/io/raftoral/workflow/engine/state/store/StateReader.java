@@ -12,6 +12,7 @@ import io.raftoral.workflow.RunAction;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.codec.ExecutionCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
@@ -36,7 +37,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WarningCodec;
@@ -784,7 +784,7 @@ public sealed class StateReader permits StateWriter {
     RunInfo run = parent;
     while (run != null && !run.isRestartOfParentOf(child)) {
       run =
-          run.lineage().isRestart() && parent.has(RunFeature.EXCLUSIVE_CHILD_IDS)
+          run.lineage().isRestart() && parent.has(EditionFeature.EXCLUSIVE_CHILD_IDS)
               ? lineages().previous(run)
               : null;
     }

@@ -6,6 +6,7 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
@@ -592,7 +593,7 @@ public final class StateWriter extends StateReader {
             rules,
             hasStartMessage
                 && rules.cooperative()
-                && !rules.has(RunFeature.EAGER_START_MESSAGES, meta.format()));
+                && !rules.has(EditionFeature.EAGER_START_MESSAGES));
     meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
     markDirty(run);

@@ -1,0 +1,106 @@
+package io.raftoral.workflow.base;
+
+/**
+ * The table of differences between editions, each with the first edition that has it. Other code
+ * asks for a feature instead of comparing edition numbers.
+ *
+ * <p>Two editions matter to a run. Whatever replay can observe follows the <em>run's</em> edition,
+ * which is fixed at its start: query it with the run's {@code has} method. Checks and default
+ * options follow the edition of the <em>deployed code</em>, as written options do: query them with
+ * {@link #isIn}.
+ */
+public enum EditionFeature {
+  // Edition 2: features of a run.
+
+  /** Cancelled code starts no unshielded step, and its continuation is cancelled too. */
+  PERSISTENT_CANCELLATION(2),
+
+  /** A cancellation interrupts a signal that waits for space in its target's inbox. */
+  CANCELLABLE_SENDS(2),
+
+  /** A signal is refused if its target has ended by the time it is applied. */
+  CONFIRMED_SENDS(2),
+
+  /** Start messages are handled before the run's first step. */
+  EAGER_START_MESSAGES(2),
+
+  /** Later messages may be handled before code resumes from the message that it awaited. */
+  MESSAGES_BEFORE_RESUMING(2),
+
+  /** The run waits for its handlers before it ends. */
+  AWAITED_HANDLERS(2),
+
+  /** A signal handler's exception does not interrupt the main code. */
+  ISOLATED_HANDLER_FAILURES(2),
+
+  /** A handler is not part of the cleanup during which its message arrives. */
+  UNSHIELDED_HANDLERS(2),
+
+  /** All shielded code defers a handler's exception, not only compensations. */
+  SHIELDS_DEFER_HANDLER_FAILURES(2),
+
+  /** A branch cancels its open children if another branch decides the join. */
+  LOSERS_CANCEL_CHILDREN(2),
+
+  /** A child's ID must be unused, unless a run before any number of restarts started that child. */
+  EXCLUSIVE_CHILD_IDS(2),
+
+  /** Calls of services' side effects are steps. */
+  SERVICE_STEPS(2),
+
+  /** The run blocks if a side effect produces state that its recorded outcome lacks. */
+  UNRECORDED_STATE_BLOCKS(2),
+
+  /** Rebuilding an exception also restores the fields of classes that are closed to reflection. */
+  REBUILT_CLOSED_FIELDS(2),
+
+  /** A replayed query of a finished run fails if the code no longer ends as recorded. */
+  STRICT_FINISHED_QUERIES(2),
+
+  /** Values and arguments that differ from the recorded ones are reported. */
+  CHANGED_VALUE_REPORTS(2),
+
+  /** A value that would lose state is rejected, and not only reported. */
+  REJECTED_VALUE_LOSS(2),
+
+  /** A restart without a position is refused if it might repeat a step. */
+  CAUTIOUS_RESTARTS(2),
+
+  /** A simulated test fails on a warning about a mistake in the workflow's code. */
+  WARNINGS_FAIL_TESTS(2),
+
+  // Edition 2: features of the deployed code.
+
+  /** Branches and handlers always take turns, so the code declares no scheduler. */
+  ALWAYS_COOPERATIVE(2),
+
+  /** Calls of services' side effects are woven and checked. */
+  WOVEN_SERVICE_CALLS(2),
+
+  /** Registration rejects what javac rejects, including the findings in plain API code. */
+  STRICT_REGISTRATION(2),
+
+  /** Mistakes with cancellation, exceptions, handlers and side effects' writes are lint errors. */
+  STATE_LINT_ERRORS(2),
+
+  /** Public getters and setters do not hide a non-public entry method. */
+  NON_PUBLIC_ENTRY_METHODS(2),
+  ;
+
+  /** The newest edition that this release supports. */
+  public static final int NEWEST_EDITION = 2;
+
+  /** The editions that code may declare, for error messages. */
+  public static final String EDITIONS = "1 or 2";
+
+  private final int since;
+
+  EditionFeature(int since) {
+    this.since = since;
+  }
+
+  /** Whether {@code edition} has this feature. An undeclared edition, 0, has none. */
+  public boolean isIn(int edition) {
+    return edition >= since;
+  }
+}
