@@ -64,6 +64,6 @@ class EditionDeclarationTest {
 
   @Test
   void anUnknownEditionIsRejected() {
-    assertThatThrownBy(() -> PLAIN.withEdition(3)).hasMessageContaining("must be 1 or 2");
+    assertThatThrownBy(() -> PLAIN.withEdition(4)).hasMessageContaining("must be 1, 2 or 3");
   }
 }

@@ -85,13 +85,26 @@ public enum EditionFeature {
 
   /** Public getters and setters do not hide a non-public entry method. */
   NON_PUBLIC_ENTRY_METHODS(2),
+
+  // Edition 3: features of a run.
+
+  /** Children without an explicit policy are cancelled when their parent ends, not terminated. */
+  CANCEL_CHILDREN_ON_CLOSE(3),
+
+  // Edition 3: features of the deployed code.
+
+  /** Every side effect needs a timeout, a total timeout or a heartbeat timeout. */
+  REQUIRED_TIME_LIMITS(3),
+
+  /** A side effect that states nothing else is retried, and finishes after a cancellation. */
+  SAFE_STEP_DEFAULTS(3),
   ;
 
   /** The newest edition that this release supports. */
-  public static final int NEWEST_EDITION = 2;
+  public static final int NEWEST_EDITION = 3;
 
   /** The editions that code may declare, for error messages. */
-  public static final String EDITIONS = "1 or 2";
+  public static final String EDITIONS = "1, 2 or 3";
 
   private final int since;
 

@@ -227,7 +227,11 @@ public enum FormatFeature {
   QUEUED_ANCESTOR_CANCELLATIONS(Format.EIGHTH),
 
   /** Triggers are deduplicated by request ID, and a backfill is buffered completely or refused. */
-  EXACT_BACKFILLS(Format.EIGHTH);
+  EXACT_BACKFILLS(Format.EIGHTH),
+
+  /** Runs may have edition 3. */
+  EDITION_3(Format.NINTH),
+  ;
 
   private final int since;
 

@@ -287,7 +287,7 @@ final class CompilationLint implements TaskListener {
             .flatMap(code -> code.elementStream())
             .toList()) {
       if (each instanceof InvokeInstruction call && call.name().equalsString("withEdition")) {
-        editions.add(previous == Opcode.ICONST_2 ? 2 : 1);
+        editions.add(previous == Opcode.ICONST_3 ? 3 : previous == Opcode.ICONST_2 ? 2 : 1);
       }
       previous = each instanceof Instruction instruction ? instruction.opcode() : previous;
     }

@@ -2,41 +2,55 @@ package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
 
-/** Keeps edition 2 code from getting an edition 1 run only because the cluster is not ready yet. */
+/** Keeps code from getting a run of an older edition only because the cluster is not ready yet. */
 public final class EditionRollout {
   private EditionRollout() {}
 
   /**
-   * Whether starts of a type have to wait for its announcement or for format 6. They do not if a
-   * member still declares edition 1: runs keep that edition until the deployment is complete.
+   * Whether starts of a type have to wait for its announcement, or for the format of its edition.
+   * They do not if a member still declares an older edition: runs keep that edition until the
+   * deployment is complete.
    */
   public static boolean isPending(ClusterCapabilities cluster, String type, int version) {
+    return pendingEdition(cluster, type, version) != 0;
+  }
+
+  /** Returns the edition for which starts have to wait, or 0. */
+  private static int pendingEdition(ClusterCapabilities cluster, String type, int version) {
     WorkflowType<?, ?> local = cluster.types().find(type, version);
-    if (local != null && local.edition() < 2) {
-      return false;
+    if (local != null && local.edition() == 1) {
+      return 0;
     }
     TypeVersion key = new TypeVersion(type, version);
     List<NodeTypes> members =
         cluster.nodes().stream()
             .filter(node -> cluster.isMember(node.node()) && node.types().contains(key))
             .toList();
-    return members.isEmpty()
-        ? local != null
-        : !FormatFeature.EDITIONS.isIn(cluster.format())
-            && TypeTrait.EDITION_2.agreedBy(members).contains(key);
+    if (members.isEmpty()) {
+      return local == null ? 0 : local.edition();
+    }
+    int possible = TypeTrait.newestEdition(cluster.format());
+    if (possible == EditionFeature.NEWEST_EDITION) {
+      return 0;
+    }
+    int agreed = TypeTrait.agreedEditions(members).getOrDefault(key, 1);
+    return agreed > possible ? agreed : 0;
   }
 
   /** Refuses a start that has to wait, with a retryable error. */
   public static void requireComplete(ClusterCapabilities cluster, String type, int version) {
-    if (isPending(cluster, type, version)) {
-      String what = "edition 2 of workflow type " + type;
-      cluster.requireFormat(FormatFeature.EDITIONS.since(), what);
+    int edition = pendingEdition(cluster, type, version);
+    if (edition != 0) {
+      String what = "edition " + edition + " of workflow type " + type;
+      cluster.requireFormat(
+          (edition == 2 ? FormatFeature.EDITIONS : FormatFeature.EDITION_3).since(), what);
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           what + " has not been announced to the cluster yet; try again");

@@ -14,7 +14,6 @@ import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.Shapes;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
@@ -204,11 +203,13 @@ public final class WorkflowTypes {
     return Stream.concat(
         cooperative.stream().map(type -> Announcement.traitEntry(type, TypeTrait.COOPERATIVE)),
         registered().stream()
-            .filter(type -> type.edition() >= 2 && FormatFeature.EDITIONS.isIn(format))
-            .map(
+            .flatMap(
                 type ->
-                    Announcement.traitEntry(
-                        new TypeVersion(type.name(), type.version()), TypeTrait.EDITION_2)));
+                    TypeTrait.ofEdition(type.edition(), format).stream()
+                        .map(
+                            trait ->
+                                Announcement.traitEntry(
+                                    new TypeVersion(type.name(), type.version()), trait))));
   }
 
   /**

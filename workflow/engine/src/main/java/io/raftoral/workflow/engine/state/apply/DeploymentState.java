@@ -109,7 +109,7 @@ public final class DeploymentState {
     List<NodeTypes> members =
         announcements.values().stream().filter(each -> isMember(each.node())).toList();
     writer.cooperativeTypes = TypeTrait.COOPERATIVE.agreedBy(members);
-    writer.edition2Types = TypeTrait.EDITION_2.agreedBy(members);
+    writer.editions = TypeTrait.agreedEditions(members);
   }
 
   private void remember(NodeTypes node) {

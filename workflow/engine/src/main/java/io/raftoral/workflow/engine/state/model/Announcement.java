@@ -236,6 +236,7 @@ public record Announcement(
     return switch (trait) {
       case COOPERATIVE -> "#cooperative ";
       case EDITION_2 -> "#edition2 ";
+      case EDITION_3 -> "#edition3 ";
     };
   }
 }

@@ -19,6 +19,7 @@ import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
@@ -153,8 +154,8 @@ public final class StateWriter extends StateReader {
   /** The types for which every member that has them selects the cooperative scheduler. */
   public Set<TypeVersion> cooperativeTypes = Set.of();
 
-  /** The types for which every member that has them declares edition 2. */
-  public Set<TypeVersion> edition2Types = Set.of();
+  /** The oldest edition that the members declare for each type, unless that is 1. */
+  public Map<TypeVersion, Integer> editions = Map.of();
 
   public StateWriter(KeyLayout keys, StateStore store, IdFilter ids) {
     super(keys, store, ids);
@@ -546,7 +547,7 @@ public final class StateWriter extends StateReader {
   /** Returns the rules of a run of this type that starts now. */
   public ExecutionRules rulesFor(String type, int version) {
     TypeVersion key = new TypeVersion(type, version);
-    int edition = edition2Types.contains(key) ? 2 : 1;
+    int edition = Math.min(editions.getOrDefault(key, 1), TypeTrait.newestEdition(meta.format()));
     return new ExecutionRules(
         FormatFeature.COOPERATIVE_RUNS.isIn(meta.format()) && cooperativeTypes.contains(key),
         FormatFeature.EDITIONS.isIn(meta.format()) ? edition : ExecutionRules.BEFORE_EDITIONS,

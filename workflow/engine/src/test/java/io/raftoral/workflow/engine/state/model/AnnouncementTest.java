@@ -31,7 +31,8 @@ class AnnouncementTest {
           new TypeVersion("#exporter:audit", 1),
           new TypeVersion("#schema order { }", 2),
           new TypeVersion("#cooperative order", 2),
-          new TypeVersion("#edition2 order", 2));
+          new TypeVersion("#edition2 order", 2),
+          new TypeVersion("#edition3 order", 2));
 
   private static Build build() {
     TreeMap<TypeVersion, Build.Code> types = new TreeMap<>(Build.TYPE_ORDER);
@@ -53,7 +54,8 @@ class AnnouncementTest {
             Announcement.exporterEntry("audit"),
             Announcement.schemaEntry(ORDER, "{ }"),
             Announcement.traitEntry(ORDER, TypeTrait.COOPERATIVE),
-            Announcement.traitEntry(ORDER, TypeTrait.EDITION_2)));
+            Announcement.traitEntry(ORDER, TypeTrait.EDITION_2),
+            Announcement.traitEntry(ORDER, TypeTrait.EDITION_3)));
 
     assertThat(entries).isEqualTo(ENTRIES);
   }
@@ -71,7 +73,13 @@ class AnnouncementTest {
                 List.of("audit"),
                 build(),
                 Map.of(ORDER, "{ }"),
-                Map.of(TypeTrait.COOPERATIVE, Set.of(ORDER), TypeTrait.EDITION_2, Set.of(ORDER))));
+                Map.of(
+                    TypeTrait.COOPERATIVE,
+                    Set.of(ORDER),
+                    TypeTrait.EDITION_2,
+                    Set.of(ORDER),
+                    TypeTrait.EDITION_3,
+                    Set.of(ORDER))));
   }
 
   @Test
