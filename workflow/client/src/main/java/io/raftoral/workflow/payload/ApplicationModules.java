@@ -53,7 +53,7 @@ public final class ApplicationModules {
     if (MODULES.isEmpty()) {
       return false;
     }
-    ValueDeserializer<?> reader = Mappers.deserializer(Mappers.SECOND, type);
+    ValueDeserializer<?> reader = Mappers.deserializer(Mappers.FORMAT_2, type);
     return reader != null
         && !(reader instanceof AbstractDeserializer)
         && !(reader instanceof BeanDeserializerBase && reader.handledType() == type);

@@ -35,7 +35,7 @@ record BeanFields(
       new ClassValue<>() {
         @Override
         protected BeanFields computeValue(Class<?> type) {
-          return of(Mappers.PRESENT.constructType(type));
+          return of(Mappers.FORMAT_6.constructType(type));
         }
       };
 
@@ -54,7 +54,7 @@ record BeanFields(
   }
 
   private static BeanFields introspect(JavaType type) {
-    SerializationContext context = Mappers.PRESENT._serializationContext();
+    SerializationContext context = Mappers.FORMAT_6._serializationContext();
     BeanDescription bean = context.introspectBeanDescription(type);
     Set<String> ignored =
         new HashSet<>(
@@ -72,7 +72,7 @@ record BeanFields(
     }
     // Only the description for reading knows which accessors have @JsonIgnore.
     BeanDescription reading =
-        Mappers.PRESENT._deserializationContext().introspectBeanDescription(type);
+        Mappers.FORMAT_6._deserializationContext().introspectBeanDescription(type);
     reading.findProperties();
     ignored.addAll(reading.getIgnoredPropertyNames());
 

@@ -127,7 +127,7 @@ public record BeanProperties(
     roots.stream()
         .flatMap(
             root -> root instanceof Payloads.Parts parts ? parts.types().stream() : Stream.of(root))
-        .forEach(root -> pending.add(Mappers.PRESENT.constructType(root)));
+        .forEach(root -> pending.add(Mappers.FORMAT_6.constructType(root)));
     Set<JavaType> seen = new LinkedHashSet<>();
     while (!pending.isEmpty() && seen.size() < MAX_TYPES) {
       JavaType type = pending.remove();
@@ -136,7 +136,7 @@ public record BeanProperties(
         pending.addAll(bean.types.values());
         pending.addAll(type.getBindings().getTypeParameters());
         Optional.ofNullable(type.getContentType()).ifPresent(pending::add);
-        bean.subtypes.forEach(subtype -> pending.add(Mappers.PRESENT.constructType(subtype)));
+        bean.subtypes.forEach(subtype -> pending.add(Mappers.FORMAT_6.constructType(subtype)));
       }
     }
     return seen;
@@ -160,7 +160,7 @@ public record BeanProperties(
   }
 
   private static BeanProperties introspect(Class<?> raw) {
-    DeserializationConfig config = Mappers.PRESENT.deserializationConfig();
+    DeserializationConfig config = Mappers.FORMAT_6.deserializationConfig();
     JavaType type = config.constructType(raw);
     ClassIntrospector introspector = config.classIntrospectorInstance();
     BeanDescription bean =

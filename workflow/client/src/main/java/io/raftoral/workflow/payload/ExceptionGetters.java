@@ -62,7 +62,7 @@ final class ExceptionGetters {
           || !((AccessibleObject) accessor.getMember()).trySetAccessible()) {
         return null;
       }
-      return (type.hasContentType() ? Mappers.PRESENT.writerFor(type) : Mappers.PRESENT.writer())
+      return (type.hasContentType() ? Mappers.FORMAT_6.writerFor(type) : Mappers.FORMAT_6.writer())
           .writeValueAsString(accessor.getValue(value));
     } catch (RuntimeException | LinkageError | StackOverflowError unwritable) {
       // No release could write this property.

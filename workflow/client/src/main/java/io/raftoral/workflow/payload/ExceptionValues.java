@@ -101,7 +101,7 @@ final class ExceptionValues {
     protected Boolean computeValue(Class<?> type) {
       return type != Object.class
           && (get(type.getSuperclass())
-              || Mappers.PRESENT.serializationConfig().findMixInClassFor(type) != null
+              || Mappers.FORMAT_6.serializationConfig().findMixInClassFor(type) != null
               || !(exemptsJackson && type.getName().startsWith("com.fasterxml.jackson."))
                   && Stream.of(
                           new AnnotatedElement[] {type},
@@ -202,7 +202,7 @@ final class ExceptionValues {
         return false;
       }
       try {
-        Throwable copy = Mappers.PRESENT.readValue(Mappers.text(root), root.getClass());
+        Throwable copy = Mappers.FORMAT_6.readValue(Mappers.text(root), root.getClass());
         return Objects.equals(copy.getMessage(), root.getMessage())
             && ExceptionFields.of(copy).equals(ExceptionFields.of(root));
       } catch (RuntimeException notABean) {
@@ -486,7 +486,8 @@ final class ExceptionValues {
             message, (IOException) read(IOException.class, cause, context));
       }
       Throwable created =
-          ExceptionFields.makePartial(type, message, fields(properties), Payloads.SEVENTH_REQUESTS);
+          ExceptionFields.makePartial(
+              type, message, fields(properties), Payloads.FORMAT_7_REQUESTS);
       if (created != null && cause != null) {
         ExceptionFactory.tryInitCause(created, read(Throwable.class, cause, context));
       }
@@ -518,7 +519,7 @@ final class ExceptionValues {
       own.keySet().removeAll(Set.of(CAUSE, SUPPRESSED));
       try {
         Throwable bean = readPlain(created.getClass(), own);
-        ExceptionFields.restore(bean, fields, Payloads.SEVENTH_REQUESTS);
+        ExceptionFields.restore(bean, fields, Payloads.FORMAT_7_REQUESTS);
         if (created.getCause() != null) {
           bean.initCause(created.getCause());
         }
@@ -532,7 +533,7 @@ final class ExceptionValues {
     }
 
     private static <T> T readPlain(Class<T> type, Object json) {
-      return Mappers.PRESENT.readValue(JsonBytes.padded(JsonTrees.write(json)), type);
+      return Mappers.FORMAT_6.readValue(JsonBytes.padded(JsonTrees.write(json)), type);
     }
 
     /** A class of another kind is not even initialized. */
@@ -563,7 +564,7 @@ final class ExceptionValues {
         boolean hasFallbacks) {
       Throwable result =
           ExceptionFactory.create(
-              type, message, fields, all -> all, cause, Payloads.SEVENTH_REQUESTS);
+              type, message, fields, all -> all, cause, Payloads.FORMAT_7_REQUESTS);
       String shown =
           result == null || hasFallbacks && !hasReadableMessage(result)
               ? null
@@ -577,7 +578,7 @@ final class ExceptionValues {
         int prefix = shown.indexOf(message);
         String plain = message.substring(prefix, prefix + 2 * message.length() - shown.length());
         return ExceptionFactory.create(
-            type, plain, fields, all -> all, cause, Payloads.SEVENTH_REQUESTS);
+            type, plain, fields, all -> all, cause, Payloads.FORMAT_7_REQUESTS);
       }
       return result;
     }

@@ -141,7 +141,7 @@ final class ImpliedCreators extends NopAnnotationIntrospector {
         || !Mappers.writesProperties(type)) {
       return false;
     }
-    ValueDeserializer<?> reader = Mappers.deserializer(Mappers.SECOND, type);
+    ValueDeserializer<?> reader = Mappers.deserializer(Mappers.FORMAT_2, type);
     return reader instanceof BeanDeserializer bean
         && !bean.getValueInstantiator().canCreateUsingDefault()
         && (!bean.getValueInstantiator().canCreateFromObjectWith()

@@ -20,7 +20,7 @@ final class JsonTrees {
 
   /** Parses JSON that is known to be well-formed. Objects become mutable sorted maps. */
   static Object parse(byte[] json) {
-    try (JsonParser parser = Mappers.PRESENT.createParser(JsonBytes.padded(json))) {
+    try (JsonParser parser = Mappers.FORMAT_6.createParser(JsonBytes.padded(json))) {
       return parser.nextToken() == null ? NULL : read(parser);
     }
   }
@@ -54,7 +54,7 @@ final class JsonTrees {
   }
 
   static byte[] write(Object tree) {
-    return Mappers.PRESENT.writeValueAsBytes(tree);
+    return Mappers.FORMAT_6.writeValueAsBytes(tree);
   }
 
   /** Returns the properties of a node, or null if it is not an object. */

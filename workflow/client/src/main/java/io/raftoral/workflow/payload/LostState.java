@@ -275,7 +275,7 @@ final class LostState {
    * Whether the current container is ordered by its own declaration, and not by {@link HashOrder}.
    */
   private boolean isDeclaredOrdered() {
-    JavaType type = Mappers.EIGHTH.constructType(declared);
+    JavaType type = Mappers.FORMAT_8.constructType(declared);
     for (int level = declaredDepth; level < depth && type != null; level++) {
       type = type.getContentType();
     }

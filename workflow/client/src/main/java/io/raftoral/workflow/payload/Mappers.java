@@ -28,33 +28,33 @@ import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
 
 /**
- * The JSON mappers for each {@linkplain io.raftoral.workflow.wire.Format format version}. Each can
- * read the output of all others.
+ * The JSON mappers for each {@linkplain io.raftoral.workflow.wire.Format format version}. Each is
+ * named after the first format that uses it, and can read the output of all others.
  */
 final class Mappers {
   /** For runs that started on release 0.1.0. Its output must never change. */
-  static final JsonMapper FIRST =
+  static final JsonMapper FORMAT_1 =
       builder(new ImpliedAnnotations(true, false), true)
           .enable(EnumFeature.WRITE_ENUMS_USING_TO_STRING, EnumFeature.READ_ENUMS_USING_TO_STRING)
           .build();
 
   /** For runs of formats 2 to 5, which skip the properties that have no setter or creator. */
-  static final JsonMapper SECOND =
+  static final JsonMapper FORMAT_2 =
       currentFormatBuilder(new ImpliedAnnotations(false, false))
           .addModules(ApplicationModules.all())
           .build();
 
-  /** For runs of newer formats, in which values survive a round trip unchanged. */
-  static final JsonMapper PRESENT = lossless(new ImpliedAnnotations(false, false));
+  /** From format 6 on, values survive a round trip unchanged. */
+  static final JsonMapper FORMAT_6 = lossless(new ImpliedAnnotations(false, false));
 
   /** From format 7 on, exceptions in values also keep their classes. */
-  static final JsonMapper SEVENTH =
+  static final JsonMapper FORMAT_7 =
       lossless(new ImpliedAnnotations(false, false), ExceptionValues.module(false));
 
   /**
    * From format 8 on, no number is rounded, sets have one order, and more exceptions can be stored.
    */
-  static final JsonMapper EIGHTH =
+  static final JsonMapper FORMAT_8 =
       lossless(
           new ImpliedAnnotations(false, false),
           ExceptionValues.module(true),
@@ -63,7 +63,7 @@ final class Mappers {
           HashOrder.module());
 
   /** For clients, whose values any release may read. */
-  static final JsonMapper REQUESTS =
+  static final JsonMapper FORMAT_8_REQUESTS =
       lossless(
           new ImpliedAnnotations(false, true),
           ExceptionValues.module(true),
@@ -71,7 +71,7 @@ final class Mappers {
           ExactDecimals.module());
 
   /** For the signals that runs before format 8 send. */
-  static final JsonMapper SEVENTH_REQUESTS =
+  static final JsonMapper FORMAT_7_REQUESTS =
       lossless(new ImpliedAnnotations(false, true), ExceptionValues.module(false));
 
   private static final Pattern STACK_TRACE =
@@ -102,7 +102,7 @@ final class Mappers {
   /** Whether a class is written property by property, and not by a custom serializer. */
   static boolean writesProperties(Class<?> type) {
     try {
-      ValueSerializer<?> serializer = PRESENT._serializationContext().findValueSerializer(type);
+      ValueSerializer<?> serializer = FORMAT_6._serializationContext().findValueSerializer(type);
       serializer = serializer instanceof Elements.Prepared prepared ? prepared.usual : serializer;
       return serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer;
     } catch (JacksonException unwritable) {
@@ -162,7 +162,7 @@ final class Mappers {
 
   /** Returns the JSON of a value, for comparing or sorting it. */
   static String text(@Nullable Object element) {
-    return PRESENT.writeValueAsString(element);
+    return FORMAT_6.writeValueAsString(element);
   }
 
   /** From format 8 on, the value may hold exceptions, whose line numbers differ between builds. */
@@ -170,7 +170,8 @@ final class Mappers {
     if (!isEighth) {
       return text(element);
     }
-    String json = EIGHTH.writer().withAttribute(Elements.EIGHTH, true).writeValueAsString(element);
+    String json =
+        FORMAT_8.writer().withAttribute(Elements.EIGHTH, true).writeValueAsString(element);
     return json.contains(ExceptionValues.CLASS)
         ? STACK_TRACE.matcher(json).replaceAll("\"stackTrace\":[]")
         : json;

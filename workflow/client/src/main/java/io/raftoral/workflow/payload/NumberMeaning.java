@@ -15,7 +15,7 @@ public enum NumberMeaning {
 
   /** Classifies a type or, for a container, the type of its elements. */
   public static NumberMeaning of(Type type) {
-    JavaType javaType = Mappers.PRESENT.constructType(type);
+    JavaType javaType = Mappers.FORMAT_6.constructType(type);
     Class<?> raw = (javaType.hasContentType() ? javaType.getContentType() : javaType).getRawClass();
     if (raw == boolean.class
         || raw == Boolean.class

@@ -73,17 +73,18 @@ public final class Payloads {
     }
   }
 
-  private static final Payloads FIRST = new Payloads(Mappers.FIRST, OnLoss.IGNORE);
-  private static final Payloads SECOND = new Payloads(Mappers.SECOND, OnLoss.IGNORE);
-  private static final Payloads PRESENT = new Payloads(Mappers.PRESENT, OnLoss.WARN);
-  private static final Payloads SEVENTH = new Payloads(Mappers.SEVENTH, OnLoss.WARN);
-  private static final Payloads EIGHTH = new Payloads(Mappers.EIGHTH, OnLoss.WARN);
-  static final Payloads SEVENTH_REQUESTS = new Payloads(Mappers.SEVENTH_REQUESTS, OnLoss.WARN);
-  private static final Payloads REQUESTS = new Payloads(Mappers.REQUESTS, OnLoss.WARN);
+  private static final Payloads FORMAT_1 = new Payloads(Mappers.FORMAT_1, OnLoss.IGNORE);
+  private static final Payloads FORMAT_2 = new Payloads(Mappers.FORMAT_2, OnLoss.IGNORE);
+  private static final Payloads FORMAT_6 = new Payloads(Mappers.FORMAT_6, OnLoss.WARN);
+  private static final Payloads FORMAT_7 = new Payloads(Mappers.FORMAT_7, OnLoss.WARN);
+  private static final Payloads FORMAT_8 = new Payloads(Mappers.FORMAT_8, OnLoss.WARN);
+  static final Payloads FORMAT_7_REQUESTS = new Payloads(Mappers.FORMAT_7_REQUESTS, OnLoss.WARN);
+  private static final Payloads FORMAT_8_REQUESTS =
+      new Payloads(Mappers.FORMAT_8_REQUESTS, OnLoss.WARN);
 
   /** The codecs of release 0.6.0, which few nodes ever need. */
   private static final class FirstChecks {
-    static final Payloads RUNS = new Payloads(Mappers.PRESENT, OnLoss.WARN, false, true);
+    static final Payloads RUNS = new Payloads(Mappers.FORMAT_6, OnLoss.WARN, false, true);
     static final Payloads REQUESTS =
         new Payloads(
             Mappers.lossless(new ImpliedAnnotations(false, true)), OnLoss.WARN, false, true);
@@ -162,23 +163,23 @@ public final class Payloads {
    * @param isEighth whether it has {@code RunFeature.EIGHTH_CODEC}
    */
   public static Payloads of(int format, boolean isLossless, boolean isEighth) {
-    return isEighth ? EIGHTH : of(format, isLossless);
+    return isEighth ? FORMAT_8 : of(format, isLossless);
   }
 
   /** Creates a format 8 codec that reads sets and maps of these enums in the given orders. */
   public static Payloads withEnumOrders(Map<String, List<String>> orders) {
     SimpleModule module =
         new SimpleModule("raftoral-enum-order").setDeserializerModifier(new EnumOrder(orders));
-    JsonMapper decoder = Mappers.EIGHTH.rebuild().addModule(module).build();
-    return new Payloads(Mappers.EIGHTH, decoder, OnLoss.WARN, false, false);
+    JsonMapper decoder = Mappers.FORMAT_8.rebuild().addModule(module).build();
+    return new Payloads(Mappers.FORMAT_8, decoder, OnLoss.WARN, false, false);
   }
 
   /** Returns the codec of a run whose journal started before format 8. */
   public static Payloads of(int format, boolean isLossless) {
     if (isLossless && format >= EXCEPTIONS_FORMAT) {
-      return SEVENTH;
+      return FORMAT_7;
     }
-    return format == FIRST_FORMAT ? FIRST : isLossless ? PRESENT : SECOND;
+    return format == FIRST_FORMAT ? FORMAT_1 : isLossless ? FORMAT_6 : FORMAT_2;
   }
 
   /**
@@ -204,7 +205,7 @@ public final class Payloads {
 
   /** Returns the codec with which a run that has this one encodes its signals to other runs. */
   public Payloads forSignals() {
-    return isEighth() ? REQUESTS : SEVENTH_REQUESTS;
+    return isEighth() ? FORMAT_8_REQUESTS : FORMAT_7_REQUESTS;
   }
 
   /**
@@ -215,7 +216,7 @@ public final class Payloads {
     if (!isEighth()
         || !ExactNumbers.mayMatter(json)
         || canDecode(type, json)
-        || !SEVENTH.canDecode(type, json)) {
+        || !FORMAT_7.canDecode(type, json)) {
       return this;
     }
     String warning =
@@ -223,7 +224,7 @@ public final class Payloads {
             + schedule
             + "\" has a fraction for an integer, which its runs truncate. Correct the input";
     ValueWarnings.once(warning, warning);
-    return SEVENTH;
+    return FORMAT_7;
   }
 
   private boolean canDecode(Type type, byte[] json) {
@@ -236,11 +237,11 @@ public final class Payloads {
   }
 
   private boolean isForRequests() {
-    return mapper.equals(Mappers.REQUESTS) || mapper.equals(Mappers.SEVENTH_REQUESTS);
+    return mapper.equals(Mappers.FORMAT_8_REQUESTS) || mapper.equals(Mappers.FORMAT_7_REQUESTS);
   }
 
   boolean isEighth() {
-    return mapper.equals(Mappers.EIGHTH) || mapper.equals(Mappers.REQUESTS);
+    return mapper.equals(Mappers.FORMAT_8) || mapper.equals(Mappers.FORMAT_8_REQUESTS);
   }
 
   boolean hasFirstChecks() {
@@ -249,7 +250,7 @@ public final class Payloads {
 
   /** Returns the codec for clients, which is compatible with runs of every format. */
   public static Payloads ofRequests() {
-    return REQUESTS;
+    return FORMAT_8_REQUESTS;
   }
 
   /**
@@ -320,7 +321,7 @@ public final class Payloads {
     return ExceptionValues.handles(type, isEighth())
         && isLossless()
         && !hasFirstChecks
-        && !mapper.equals(Mappers.PRESENT);
+        && !mapper.equals(Mappers.FORMAT_6);
   }
 
   /** Whether this codec reads the properties that have no setter or creator parameter. */
@@ -345,14 +346,14 @@ public final class Payloads {
           plain, byType, what, parts.types(), (@Nullable Object[]) Objects.requireNonNull(value));
     }
     try {
-      if (value instanceof BigDecimal decimal && this != FIRST && isGeneralType(type)) {
+      if (value instanceof BigDecimal decimal && this != FORMAT_1 && isGeneralType(type)) {
         return plain.writeValueAsBytes(new ExactNumbers.Decimal(decimal));
       }
-      if (value == null || type == Void.class || this != FIRST && isGeneralType(type)) {
+      if (value == null || type == Void.class || this != FORMAT_1 && isGeneralType(type)) {
         return plain.writeValueAsBytes(value);
       }
       String lost =
-          this == FIRST || rebuilds(value.getClass())
+          this == FORMAT_1 || rebuilds(value.getClass())
               ? null
               : RoundTripCheck.sliced(type, value.getClass());
       if (lost != null) {
@@ -473,7 +474,7 @@ public final class Payloads {
         return decodeArray(what.get(), parts.types(), json);
       }
       ObjectReader reader = strict ? strictReader(type) : reader(type);
-      if (this == FIRST || !ExactNumbers.mayMatter(json)) {
+      if (this == FORMAT_1 || !ExactNumbers.mayMatter(json)) {
         return reader.readValue(JsonBytes.padded(json));
       }
       try (JsonParser parser = parser(json)) {
@@ -505,7 +506,7 @@ public final class Payloads {
 
   private JsonParser parser(byte[] json) {
     JsonParser parser = mapper.createParser(JsonBytes.padded(json));
-    return this == FIRST ? parser : new ExactNumbers(parser);
+    return this == FORMAT_1 ? parser : new ExactNumbers(parser);
   }
 
   private @Nullable Object[] decodeArray(String what, List<Type> types, byte[] json) {
@@ -548,7 +549,7 @@ public final class Payloads {
     }
     try {
       JavaType valueType = mapper.constructType(type);
-      if (this != FIRST
+      if (this != FORMAT_1
           && valueType.isMapLikeType()
           && RoundTripCheck.isLostAsKey(valueType.getKeyType().getRawClass())) {
         return Optional.of(RoundTripCheck.lostKey(valueType.getKeyType().getRawClass()));
@@ -611,9 +612,9 @@ public final class Payloads {
     // A value that another build wrote is passed on unchanged, unless this build understands all of
     // it.
     try {
-      Object value = PRESENT.decode(what, type, json);
-      return UnknownProperties.of(json, PRESENT.encode(what, type, value)).isEmpty()
-          ? REQUESTS.encode(what, type, value)
+      Object value = FORMAT_6.decode(what, type, json);
+      return UnknownProperties.of(json, FORMAT_6.encode(what, type, value)).isEmpty()
+          ? FORMAT_8_REQUESTS.encode(what, type, value)
           : json;
     } catch (PayloadException otherBuild) {
       return json;
@@ -626,9 +627,9 @@ public final class Payloads {
    * @return the problem; empty if there is none, or if no sample can be created
    */
   public String roundTrip(Type type) {
-    if (mapper.equals(Mappers.EIGHTH)) {
+    if (mapper.equals(Mappers.FORMAT_8)) {
       // A sample that only format 8 can read must not reject a type that was accepted before.
-      return SEVENTH.roundTrip(type);
+      return FORMAT_7.roundTrip(type);
     }
     JavaType valueType = mapper.constructType(type);
     Object sample = SampleValues.of(type);

@@ -56,7 +56,7 @@ public final class PropertyNames {
       boolean open,
       boolean lenient) {}
 
-  private final DeserializationContext context = Mappers.PRESENT._deserializationContext();
+  private final DeserializationContext context = Mappers.FORMAT_6._deserializationContext();
   private final Map<JavaType, Optional<TypeDeserializer>> subtypeReaders = new HashMap<>();
   private final String what;
 
@@ -75,7 +75,7 @@ public final class PropertyNames {
     return type != Void.class
         && type != String.class
         && new PropertyNames(what)
-            .visit(Mappers.PRESENT.constructType(type), JsonTrees.parse(json));
+            .visit(Mappers.FORMAT_6.constructType(type), JsonTrees.parse(json));
   }
 
   /** Returns whether the value consists only of objects without any declared property. */

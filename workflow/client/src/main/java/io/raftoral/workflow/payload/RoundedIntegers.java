@@ -33,7 +33,7 @@ public final class RoundedIntegers {
       return Set.of();
     }
     Set<String> numbers = new HashSet<>();
-    try (JsonParser parser = Mappers.PRESENT.createParser(json)) {
+    try (JsonParser parser = Mappers.FORMAT_6.createParser(json)) {
       for (JsonToken token; (token = parser.nextToken()) != null; ) {
         if (token == JsonToken.VALUE_NUMBER_INT
             && parser.getStringLength() >= MIN_DIGITS

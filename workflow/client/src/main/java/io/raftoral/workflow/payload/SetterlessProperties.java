@@ -153,7 +153,7 @@ final class SetterlessProperties extends DelegatingDeserializer {
     Object bean;
     try (JsonParser rest =
         parse(
-            Mappers.PRESENT
+            Mappers.FORMAT_6
                 .writer()
                 .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
                 .writeValueAsString(others),
@@ -179,7 +179,7 @@ final class SetterlessProperties extends DelegatingDeserializer {
   /** Copies the next value. Unlike a {@code TokenBuffer}, this keeps the spelling of numbers. */
   private static String nextValue(JsonParser parser) {
     StringWriter json = new StringWriter();
-    try (JsonGenerator copy = Mappers.PRESENT.createGenerator(json)) {
+    try (JsonGenerator copy = Mappers.FORMAT_6.createGenerator(json)) {
       do {
         if (parser.nextToken().isNumeric()) {
           copy.writeNumber(parser.getString());

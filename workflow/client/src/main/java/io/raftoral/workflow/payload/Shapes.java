@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Derives a type's JSON Schema from its serializers, for the console's input forms. */
 public final class Shapes {
-  private static final JsonMapper MAPPER = Mappers.PRESENT;
+  private static final JsonMapper MAPPER = Mappers.FORMAT_6;
 
   private final ObjectNode definitions = MAPPER.createObjectNode();
 

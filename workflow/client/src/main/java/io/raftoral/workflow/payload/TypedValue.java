@@ -155,7 +155,7 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     private final Map<JsonPointer, Class<?>> beans;
 
     BeanFinder(JsonPointer root, Map<JsonPointer, Class<?>> beans) {
-      super(Mappers.PRESENT.createGenerator(OutputStream.nullOutputStream()), false);
+      super(Mappers.FORMAT_6.createGenerator(OutputStream.nullOutputStream()), false);
       this.root = root;
       this.beans = beans;
     }

@@ -26,7 +26,7 @@ public final class UnwrittenFields {
 
   /** Describes such a field in the type or the classes that it contains; null if there is none. */
   public static @Nullable String find(Type root) {
-    Deque<JavaType> pending = new ArrayDeque<>(List.of(Mappers.PRESENT.constructType(root)));
+    Deque<JavaType> pending = new ArrayDeque<>(List.of(Mappers.FORMAT_6.constructType(root)));
     Set<JavaType> seen = new HashSet<>();
     while (!pending.isEmpty() && seen.size() < MAX_TYPES) {
       JavaType type = pending.remove();
@@ -50,7 +50,7 @@ public final class UnwrittenFields {
             .forEach(property -> pending.add(property.getPrimaryType()));
         BeanProperties.of(raw)
             .subtypes()
-            .forEach(each -> pending.add(Mappers.PRESENT.constructType(each)));
+            .forEach(each -> pending.add(Mappers.FORMAT_6.constructType(each)));
       }
     }
     return null;
@@ -64,7 +64,7 @@ public final class UnwrittenFields {
                 property ->
                     !property.hasField()
                         && (property.couldDeserialize() || BeanFields.hasTypeOf(field, property)))
-        || Mappers.PRESENT._serializationContext().introspectBeanDescription(type).findAnyGetter()
+        || Mappers.FORMAT_6._serializationContext().introspectBeanDescription(type).findAnyGetter()
             != null;
   }
 
