@@ -332,7 +332,7 @@
         <tests.package.phase>none</tests.package.phase>
         <enforcer.skip>true</enforcer.skip>
         <maven.source.skip>true</maven.source.skip>
-        <test>ElectionProperties,PartitionProperties,FailoverProperties,WorkflowProperties,StateProperties</test>
+        <test>ElectionProperties,PartitionProperties,FailoverProperties,SlowNodeProperties,WorkflowProperties,StateProperties</test>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <surefire.patience>0</surefire.patience>
         <surefire.to-files>false</surefire.to-files>
