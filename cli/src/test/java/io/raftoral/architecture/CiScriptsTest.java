@@ -6,9 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -118,6 +122,38 @@ class CiScriptsTest {
                 assertThat(source.orElseThrow()).content().contains("void " + name[1] + "(");
               }
             });
+  }
+
+  @Test
+  void theWrapperUnpacksTheVerifiedArchiveWithoutUnzip() throws Exception {
+    write("mvnw", Files.readString(ROOT.resolve("mvnw")));
+    Path archive = checkout.resolve("maven-bin.zip");
+    try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(archive))) {
+      zip.putNextEntry(new ZipEntry("maven/bin/mvn"));
+      zip.write("#!/bin/sh\necho Maven runs".getBytes(UTF_8));
+    }
+    byte[] checksum = MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(archive));
+    write(
+        ".mvn/wrapper/maven-wrapper.properties",
+        "distributionUrl=%s\ndistributionSha256Sum=%s\n"
+            .formatted(archive.toUri(), HexFormat.of().formatHex(checksum)));
+    // wget FLAG URL -O FILE
+    write("tools/wget", "#!/bin/sh\ncp \"${2#file://}\" \"$4\"");
+    run(
+        "for each in basename chmod cp dirname mkdir mktemp mv rm sha256sum tr uname; do"
+            + " ln -s $(command -v $each) tools; done",
+        0);
+
+    assertThat(run("HOME=$PWD PATH=$PWD/tools ./mvnw", 0)).contains("Maven runs");
+  }
+
+  @Test
+  void theLocalRepositoryIsTheOneThatMavenReports() throws Exception {
+    write(".ci/maven-repository", Files.readString(ROOT.resolve(".ci/maven-repository")));
+    assertThat(run(".ci/maven-repository", 1)).contains("did not report its local repository");
+
+    write("mvnw", "#!/bin/sh\necho '[DEBUG] Using local repository at /my cache'; exit 1");
+    assertThat(run(".ci/maven-repository", 0)).isEqualTo("/my cache\n");
   }
 
   private void report(String testClass, String method, String outcome) throws IOException {

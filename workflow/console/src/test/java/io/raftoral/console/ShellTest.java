@@ -40,7 +40,11 @@ class ShellTest {
             "\\",
             "*?[a]",
             "")) {
-      Process shell = new ProcessBuilder("sh", "-c", "printf %s " + ShellWords.quote(text)).start();
+      // Arguments would be encoded in the locale's character set, which may be ASCII.
+      Process shell = new ProcessBuilder("sh").start();
+      try (var script = shell.outputWriter(StandardCharsets.UTF_8)) {
+        script.write("printf %s " + ShellWords.quote(text));
+      }
       assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
           .isEqualTo(text);
       assertThat(shell.waitFor()).isZero();
