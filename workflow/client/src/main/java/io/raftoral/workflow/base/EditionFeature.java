@@ -91,6 +91,12 @@ public enum EditionFeature {
   /** Children without an explicit policy are cancelled when their parent ends, not terminated. */
   CANCEL_CHILDREN_ON_CLOSE(3),
 
+  /** While the run is open, no step is retried in a descendant whose failure it has received. */
+  FINAL_CHILD_FAILURES(3),
+
+  /** After two continuations, the run forgets the request IDs from before its ID was reused. */
+  FORGOTTEN_ID_REUSE(3),
+
   // Edition 3: features of the deployed code.
 
   /** Every side effect needs a timeout, a total timeout or a heartbeat timeout. */

@@ -231,6 +231,18 @@ public enum FormatFeature {
 
   /** Runs may have edition 3. */
   EDITION_3(Format.NINTH),
+
+  /** Requests store a hash that pairs a value's properties with their values. */
+  MESSAGE_HASHES(Format.NINTH),
+
+  /** Continuations forget the request IDs that a restart has remembered. */
+  FORGETFUL_CONTINUATIONS(Format.NINTH),
+
+  /** A restart adopts the children that have continued as new, and no other lineage's. */
+  EXACT_CHILDREN(Format.NINTH),
+
+  /** A completion whose response a restart has dropped accepts another. */
+  REOPENED_COMPLETIONS(Format.NINTH),
   ;
 
   private final int since;
