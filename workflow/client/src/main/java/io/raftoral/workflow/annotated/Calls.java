@@ -48,7 +48,7 @@ public final class Calls implements AnnotatedClasses {
    * for the workflow, whether it is annotated or plain.
    */
   public static List<String> suspects(WorkflowType<?, ?> type) {
-    return type.code() instanceof Registration.Code code
+    return type.code() instanceof AnnotatedCode code
         ? RegistrationLint.findings(code.type()).stream().map(Finding::message).toList()
         : RegistrationLint.findings(type).stream().map(Finding::plainMessage).toList();
   }

@@ -62,6 +62,7 @@ final class Thrown {
           "sun.",
           "com.sun.",
           "io.raftoral.workflow.Workflow.",
+          "io.raftoral.workflow.annotated.AnnotatedCode",
           "io.raftoral.workflow.annotated.Invocation",
           "io.raftoral.workflow.annotated.Registration",
           "io.raftoral.workflow.base.",

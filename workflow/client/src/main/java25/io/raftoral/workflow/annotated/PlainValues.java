@@ -57,7 +57,7 @@ final class PlainValues {
   static void check(WorkflowType<?, ?> type, LintPolicy policy) {
     warnIfEditionIsUndeclared(type);
     String code = type.code().getClass().getName();
-    if (policy.equals(LintPolicy.NONE) || type.code() instanceof Registration.Code) {
+    if (policy.equals(LintPolicy.NONE) || type.code() instanceof AnnotatedCode) {
       return;
     }
     ClassLoader loader = type.code().getClass().getClassLoader();
@@ -107,7 +107,7 @@ final class PlainValues {
       return;
     }
     String warning =
-        EditionAdvice.of("workflow type " + type.name(), type.code() instanceof Registration.Code);
+        EditionAdvice.of("workflow type " + type.name(), type.code() instanceof AnnotatedCode);
     if (UNDECLARED.size() < MAX_LOGGED_WARNINGS && UNDECLARED.add(type.name())) {
       LintWarnings.warn(LOG, warning);
     }

@@ -8,6 +8,8 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.io.IOException;
@@ -115,6 +117,24 @@ class FailureCausesTest extends Scenarios {
     assertThat(testCluster.describe(2, "w").failureTrace())
         .contains("Suppressed: ", "refund failed", ROOT_MESSAGE);
     assertThat(clientException(testCluster, 2)).hasStackTraceContaining(ROOT_MESSAGE);
+  }
+
+  @DistributedWorkflow(edition = 3)
+  static class Refusing {
+    public String run(String input) {
+      throw new IllegalStateException("sold out");
+    }
+  }
+
+  @Test
+  void theTraceOfAnAnnotatedClassOmitsTheFramesThatRunIt() {
+    TestCluster testCluster = three(WorkflowType.of(Refusing.class));
+    testCluster.announceAll();
+    testCluster.submit("Refusing", "w", "\"in\"");
+    testCluster.settle();
+    assertThat(testCluster.describe(2, "w").failureTrace())
+        .contains("Refusing.run(")
+        .doesNotContain("workflow.annotated.");
   }
 
   @Test
