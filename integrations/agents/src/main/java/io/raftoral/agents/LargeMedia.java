@@ -1,9 +1,11 @@
 package io.raftoral.agents;
 
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.base.LibraryStep;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -308,9 +310,11 @@ public final class LargeMedia {
           .<Boolean>sideEffect(
               EFFECT,
               Boolean.class,
-              effect ->
-                  putAll(
-                      texts, effect.attempt() >= Math.min(MAX_PUT_ATTEMPTS, retry.maxAttempts())))
+              (EffectBody<Boolean> & LibraryStep)
+                  effect ->
+                      putAll(
+                          texts,
+                          effect.attempt() >= Math.min(MAX_PUT_ATTEMPTS, retry.maxAttempts())))
           .withRetry(retry)
           .withTimeout(timeout)
           .call();

@@ -1,10 +1,12 @@
 package io.raftoral.agents;
 
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.base.LibraryStep;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -185,7 +187,8 @@ public record ModelCalls(
           .<ModelAnswer>sideEffect(
               EFFECT,
               ModelAnswer.class,
-              attempt -> attempt(attempt, () -> call.call(new LiveAnswer(attempt.progress()))))
+              (EffectBody<ModelAnswer> & LibraryStep)
+                  attempt -> attempt(attempt, () -> call.call(new LiveAnswer(attempt.progress()))))
           .withRetry(retry)
           .withTimeout(timeout)
           .withRecordedInput(ModelInput.truncateToFit(news))

@@ -1,9 +1,11 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.base.LibraryStep;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +48,12 @@ public record ToolCalls(Set<String> repeatable) {
           .<Object>sideEffect(
               "tool " + tool,
               Object.class,
-              attempt ->
-                  media.fitToJournal(
-                      "the result of tool " + tool + " of workflow " + attempt.workflowId(),
-                      unwrapped(call),
-                      LargeMedia::inPlain))
+              (EffectBody<Object> & LibraryStep)
+                  attempt ->
+                      media.fitToJournal(
+                          "the result of tool " + tool + " of workflow " + attempt.workflowId(),
+                          unwrapped(call),
+                          LargeMedia::inPlain))
           .withDelivery(repeatable.contains(tool) ? Delivery.AT_LEAST_ONCE : Delivery.AT_MOST_ONCE)
           .withRecordedInput(arguments)
           .call();

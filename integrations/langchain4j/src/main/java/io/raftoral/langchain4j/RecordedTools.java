@@ -11,7 +11,9 @@ import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.ToolProviderRequest;
 import dev.langchain4j.service.tool.ToolProviderResult;
 import io.raftoral.agents.ModelCalls;
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.base.LibraryStep;
 import java.util.List;
 
 /**
@@ -45,7 +47,10 @@ final class RecordedTools implements ToolProvider {
     }
     Offer offer =
         Workflow.context()
-            .<Offer>sideEffect(EFFECT, Offer.class, attempt -> listTools(request))
+            .<Offer>sideEffect(
+                EFFECT,
+                Offer.class,
+                (EffectBody<Offer> & LibraryStep) attempt -> listTools(request))
             .withRetry(durable.models().retry())
             .withTimeout(durable.models().timeout())
             .call();

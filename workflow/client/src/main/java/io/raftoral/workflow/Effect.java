@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -8,7 +9,9 @@ import org.jspecify.annotations.Nullable;
  * A side effect: a call from a workflow to an external system. The run's owner executes it and
  * records its return value or exception. Other replicas read that outcome from the journal.
  *
- * <p>The {@code with…} methods return a modified copy.
+ * <p>The {@code with…} methods return a modified copy. In edition 3, a side effect that is not a
+ * task needs a {@linkplain #withTimeout timeout}, a {@linkplain #withTotalTimeout total timeout} or
+ * a {@linkplain #withHeartbeatTimeout heartbeat timeout}. Without one, its call blocks the run.
  *
  * <p>Except for tasks, prefer a {@link io.raftoral.workflow.annotation.SideEffect} method.
  */
@@ -23,8 +26,19 @@ public interface Effect<T extends @Nullable Object> {
    */
   Effect<T> withDelivery(Delivery delivery);
 
-  /** Sets the retry policy. The default is {@link RetryPolicy#NONE}. */
+  /**
+   * Sets the retry policy. Without one, an at-least-once side effect has the {@linkplain
+   * io.raftoral.workflow.annotation.SideEffect#retry default policy} of its code's edition.
+   */
   Effect<T> withRetry(RetryPolicy retry);
+
+  /**
+   * Declares business failures, such as a declined card. These exceptions and their subclasses are
+   * thrown at once, without a retry. They add to those of earlier calls and of the retry policy.
+   */
+  default Effect<T> notOn(List<Class<? extends Throwable>> exceptions) {
+    throw new UnsupportedOperationException("this effect cannot declare business failures");
+  }
 
   /**
    * Makes the step wait for an operator after its last attempt, instead of failing. {@link
@@ -65,9 +79,9 @@ public interface Effect<T extends @Nullable Object> {
 
   /**
    * Makes a cancelled workflow wait for this side effect to end before it continues. Unlike with
-   * {@link #withFinishOnCancel}, the body is still interrupted, and a value that it returns counts
-   * as its result. By default, the workflow waits 250 ms for a local side effect, and not at all
-   * for a task.
+   * {@link #withFinishOnCancel()}, the body is still interrupted, and a value that it returns
+   * counts as its result. By default, the workflow waits 250 ms for a local side effect, and not at
+   * all for a task.
    *
    * <p>The wait for a task also ends when its worker's lease expires. Other timeouts do not shorten
    * it. You can add or remove this setting while runs are open.
@@ -89,6 +103,15 @@ public interface Effect<T extends @Nullable Object> {
    * are open.
    */
   default Effect<T> withFinishOnCancel() {
+    throw new UnsupportedOperationException("this effect cannot finish after a cancellation");
+  }
+
+  /**
+   * Sets whether a running attempt {@linkplain #withFinishOnCancel() finishes} after a
+   * cancellation. In edition 3, that is the default for a side effect that has a {@linkplain
+   * #withTimeout timeout} and no {@linkplain #withCancellationWait cancellation wait}.
+   */
+  default Effect<T> withFinishOnCancel(boolean finishes) {
     throw new UnsupportedOperationException("this effect cannot finish after a cancellation");
   }
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.workflow.base.AttemptKeySource;
 import java.util.Map;
 
 /**
@@ -8,21 +9,26 @@ import java.util.Map;
  * @param workflowId the run's workflow ID
  * @param effect the name of the side effect
  * @param attempt the attempt number, starting at 1
- * @param idempotencyKey a key shared by every execution of this attempt, on any node. It differs for every other
- *     attempt, side effect and run, including those of other clusters with the same name
- * @param operationKey a key shared by all attempts of this side effect, by which most services should deduplicate. A
- *     service that also stores failures by key would reject later attempts, so pass {@code idempotencyKey} to such a
- *     service instead
- * @param fencingToken a number that never decreases for a workflow and increases when another node takes it over. A
- *     service that stores the highest token per workflow can reject requests from a previous owner
+ * @param idempotencyKey the key by which a service should deduplicate. For an at-least-once side
+ *     effect in edition 3, all attempts share it. In older editions, and for at-most-once side
+ *     effects, tasks, jobs and agents' calls, it is the {@link #attemptKey}
+ * @param operationKey a key shared by all attempts of this side effect, in every edition. It
+ *     differs for every other side effect and run, including those of other clusters with the same
+ *     name
+ * @param fencingToken a number that never decreases for a workflow and increases when another node
+ *     takes it over. A service that stores the highest token per workflow can reject requests from
+ *     a previous owner
  * @param node the name of the node that executes the side effect
- * @param progress reports the progress of a long-running side effect and provides that of earlier attempts
+ * @param progress reports the progress of a long-running side effect and provides that of earlier
+ *     attempts
  * @param workflowType the name of the run's workflow type
  * @param headers the run's headers, sorted by name; see {@link StartOptions#withHeader}
- * @param mayHaveBegun whether this side effect may already have started, in an earlier attempt or on a node that has
- *     since failed. If false, there is no need to check whether it was already performed. Always true if the cluster's
- *     state cannot rule it out, for example for the first side effect of a run
- * @param counts records the resources that this side effect consumes and provides the run's totals so far
+ * @param mayHaveBegun whether this side effect may already have started, in an earlier attempt or
+ *     on a node that has since failed. If false, there is no need to check whether it was already
+ *     performed. Always true if the cluster's state cannot rule it out, for example for the first
+ *     side effect of a run
+ * @param counts records the resources that this side effect consumes and provides the run's totals
+ *     so far
  */
 public record EffectContext(
     String workflowId,
@@ -49,7 +55,19 @@ public record EffectContext(
       EffectProgress progress,
       String workflowType,
       Map<String, String> headers) {
-    this(workflowId, effect, attempt, idempotencyKey, operationKey, fencingToken, node, progress, workflowType, headers, true, EffectCounts.NONE);
+    this(
+        workflowId,
+        effect,
+        attempt,
+        idempotencyKey,
+        operationKey,
+        fencingToken,
+        node,
+        progress,
+        workflowType,
+        headers,
+        true,
+        EffectCounts.NONE);
   }
 
   /** Creates a context with an empty workflow type and no headers, for testing side effects. */
@@ -62,11 +80,32 @@ public record EffectContext(
       long fencingToken,
       String node,
       EffectProgress progress) {
-    this(workflowId, effect, attempt, idempotencyKey, operationKey, fencingToken, node, progress, "", Map.of());
+    this(
+        workflowId,
+        effect,
+        attempt,
+        idempotencyKey,
+        operationKey,
+        fencingToken,
+        node,
+        progress,
+        "",
+        Map.of());
   }
 
+  /**
+   * Returns a key shared by every execution of this attempt, on any node, and by no other attempt.
+   * Use it for a service that would answer every retry with the stored failure of the first
+   * attempt. Such a service performs the call again if an attempt succeeded and its reply was lost.
+   */
+  public String attemptKey() {
+    return progress instanceof AttemptKeySource source ? source.attemptKey() : idempotencyKey;
+  }
 
-  /** Returns whether both contexts identify the same execution. Reported progress and counts are ignored. */
+  /**
+   * Returns whether both contexts identify the same execution. Reported progress and counts are
+   * ignored.
+   */
   @Override
   public boolean equals(Object other) {
     return other instanceof EffectContext that

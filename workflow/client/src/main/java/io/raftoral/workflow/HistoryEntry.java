@@ -18,7 +18,7 @@ import java.time.temporal.ChronoUnit;
  * @param value the outcome as JSON, or the stack trace of a failure
  * @param term the Raft term of the leader that computed the outcome, or the owner's epoch if
  *     workflows are distributed (see {@link Owners})
- * @param key the {@link EffectContext#idempotencyKey} of a side effect attempt, which for the first
+ * @param key the {@link EffectContext#attemptKey} of a side effect attempt, which for the first
  *     attempt equals {@link EffectContext#operationKey}. Empty for other operations or if unknown
  * @param input the side effect's {@linkplain Effect#withRecordedInput recorded input} as JSON, on
  *     its first attempt; otherwise empty

@@ -30,7 +30,10 @@ public record RunWarning(String kind, String message, long count) {
   /** {@code startChild} started nothing, because the ID was in use. */
   public static final String CHILD_NOT_STARTED = "child-not-started";
 
-  /** A cancelled run awaited a child that was cancelled with it. */
+  /**
+   * A cancelled run awaited a child that was cancelled with it, or a run's successful end cancelled
+   * an open child.
+   */
   public static final String CHILD_CANCELLED = "child-cancelled";
 
   /** A side effect changed a workflow field or an argument, which other replicas do not see. */

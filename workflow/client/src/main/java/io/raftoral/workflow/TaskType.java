@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import io.raftoral.workflow.base.LibraryCode;
+import io.raftoral.workflow.base.LibraryStep;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import org.jspecify.annotations.NonNull;
@@ -90,7 +91,10 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
             body.getClass(),
             (context, input) ->
                 context
-                    .sideEffect(name, result, effect -> body.run(input, effect))
+                    .sideEffect(
+                        name,
+                        result,
+                        (EffectBody<O> & LibraryStep) effect -> body.run(input, effect))
                     .withRetry(policy)
                     .call()));
   }

@@ -663,19 +663,27 @@ public final class Workflow {
   }
 
   /**
-   * Returns the idempotency key of the current side effect attempt. The key is unchanged if the
-   * attempt is executed again after a failover; see {@link EffectContext}.
+   * Returns the key by which a service should deduplicate the current side effect. In edition 3,
+   * all attempts of an at-least-once side effect share it; see {@link EffectContext}.
    */
   public static String idempotencyKey() {
     return effect().idempotencyKey();
   }
 
   /**
-   * Returns a key shared by all attempts of the current side effect. Most external services should
-   * deduplicate by this key.
+   * Returns a key shared by all attempts of the current side effect, whatever its edition and
+   * delivery are.
    */
   public static String operationKey() {
     return effect().operationKey();
+  }
+
+  /**
+   * Returns a key that differs for each attempt of the current side effect; see {@link
+   * EffectContext#attemptKey}.
+   */
+  public static String attemptKey() {
+    return effect().attemptKey();
   }
 
   /**

@@ -308,10 +308,10 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   /**
    * Returns a copy whose new runs follow the given edition of the workflow semantics. Open runs
-   * keep theirs. New workflows should use edition 2; edition 1 is the behavior of releases before
-   * 0.6.0.
+   * keep theirs, but their side effects get the default options of this one. New workflows should
+   * use edition 3.
    *
-   * @throws ConfigurationException if the edition is neither 1 nor 2, or if it is 2 and the type
+   * @throws ConfigurationException if the edition is not 1, 2 or 3, or if it is not 1 and the type
    *     declares a {@linkplain #withScheduling scheduler}
    */
   public WorkflowType<I, O> withEdition(int edition) {
@@ -341,7 +341,8 @@ public record WorkflowType<I, O extends @Nullable Object>(
    * Returns a copy of an edition 1 type whose new runs use the given scheduler. Open runs keep
    * theirs.
    *
-   * @throws ConfigurationException in {@linkplain #withEdition edition} 2, which has one scheduler
+   * @throws ConfigurationException in later {@linkplain #withEdition editions}, which have one
+   *     scheduler
    */
   public WorkflowType<I, O> withScheduling(Scheduling scheduling) {
     return withDeclarations(scheduling, declarations().edition);
@@ -375,7 +376,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   /**
    * Returns the {@linkplain #withScheduling declared} scheduler, or {@link Scheduling#COOPERATIVE}
-   * in edition 2.
+   * in editions 2 and 3.
    */
   public Scheduling scheduling() {
     return EditionFeature.ALWAYS_COOPERATIVE.isIn(edition())

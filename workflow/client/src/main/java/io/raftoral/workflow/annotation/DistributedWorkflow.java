@@ -35,8 +35,8 @@ public @interface DistributedWorkflow {
   int version() default 1;
 
   /**
-   * The edition of the workflow semantics that new runs follow: 1 or 2. New workflows should use 2.
-   * A type that declares none uses edition 1. See {@link
+   * The edition of the workflow semantics that new runs follow: 1, 2 or 3. New workflows should use
+   * 3. A type that declares none uses edition 1. See {@link
    * io.raftoral.workflow.WorkflowType#withEdition}.
    */
   int edition() default 0;
@@ -65,7 +65,7 @@ public @interface DistributedWorkflow {
 
   /**
    * How the branches and handlers of new edition 1 runs are scheduled. Open runs keep their
-   * scheduler. Edition 2 is always cooperative, and does not allow this element.
+   * scheduler. Later editions are always cooperative, and do not allow this element.
    */
   Scheduling scheduling() default Scheduling.AUTOMATIC;
 }

@@ -11,7 +11,8 @@ import java.lang.annotation.Target;
 /**
  * Sets options for all {@link SideEffect} methods that a workflow class, service or interface
  * declares. An attribute that is written on a method wins, even if it has the value that {@code
- * SideEffect} uses by default. A method's {@code retry} replaces the whole policy.
+ * SideEffect} uses by default. A method's {@code retry} replaces the whole policy, and its {@code
+ * notOn} adds to the class's.
  *
  * <p>A subclass without this annotation inherits it. It does not apply to methods of superclasses,
  * nested classes, or services that the class calls.
@@ -23,6 +24,9 @@ import java.lang.annotation.Target;
 public @interface SideEffectDefaults {
   /** See {@link SideEffect#retry}. */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
+
+  /** See {@link SideEffect#notOn}. A method's list adds to this one. */
+  Class<? extends Throwable>[] notOn() default {};
 
   /** See {@link SideEffect#timeout}. */
   String timeout() default "";

@@ -88,8 +88,14 @@ public enum EditionFeature {
 
   // Edition 3: features of a run.
 
-  /** Children without an explicit policy are cancelled when their parent ends, not terminated. */
-  CANCEL_CHILDREN_ON_CLOSE(3),
+  /**
+   * All attempts of an at-least-once step have one idempotency key. In a run of an older edition,
+   * that starts with the first attempt that code of this edition has seen fail.
+   */
+  STABLE_IDEMPOTENCY_KEYS(3),
+
+  /** A run is warned if its successful end cancels a child that it has not awaited. */
+  UNAWAITED_CHILD_WARNINGS(3),
 
   /** While the run is open, no step is retried in a descendant whose failure it has received. */
   FINAL_CHILD_FAILURES(3),
@@ -104,6 +110,12 @@ public enum EditionFeature {
 
   /** A side effect that states nothing else is retried, and finishes after a cancellation. */
   SAFE_STEP_DEFAULTS(3),
+
+  /** Any exception of an at-most-once step is verified, unless it is known to be definite. */
+  VERIFIED_FAILURES(3),
+
+  /** Children without an explicit policy are cancelled when their parent ends, not terminated. */
+  CANCEL_CHILDREN_ON_CLOSE(3),
   ;
 
   /** The newest edition that this release supports. */

@@ -16,6 +16,11 @@ public interface RunOfFormat extends WorkflowContext {
   /** Returns the edition in which the run started, which may be older than the code's. */
   int edition();
 
+  /** Returns the edition that the deployed code declares. */
+  default int codeEdition() {
+    return edition();
+  }
+
   /** Whether the run has a behaviour that depends on its format. */
   boolean has(RunFeature feature);
 

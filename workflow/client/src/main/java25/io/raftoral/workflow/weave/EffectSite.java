@@ -33,6 +33,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,11 @@ final class EffectSite {
   private final boolean hasReceiver;
   private final Delivery delivery;
   private final RetryPolicy retry;
+  private final List<Class<? extends Throwable>> notOn;
+
+  /** The options that the source states. Read on demand, because only edition 3 needs them. */
+  private volatile @Nullable Set<String> statedOptions;
+
   private final boolean thenWait;
   private final @Nullable Duration timeout;
   private final @Nullable Duration totalTimeout;
@@ -120,6 +126,7 @@ final class EffectSite {
     declaration = Generics.bridged(method);
     delivery = annotation.delivery();
     retry = policy(annotation.retry());
+    notOn = MergedOptions.notOn(method);
     timeout = duration("timeout", annotation.timeout());
     totalTimeout = duration("totalTimeout", annotation.totalTimeout());
     thenWait = annotation.retry().thenWait();
@@ -482,13 +489,22 @@ final class EffectSite {
     Effect<@Nullable Object> effect =
         context
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(context, arguments))
-            .withDelivery(delivery)
-            .withRetry(
-                retry.maxAttempts() > 1
-                        || thenWait
-                        || has(context, RunFeature.SINGLE_ATTEMPT_REJECTIONS)
-                    ? retry
-                    : retry.notExecutedOn(List.of()));
+            .withDelivery(delivery);
+    boolean hasDefaults =
+        context instanceof RunOfFormat run
+            && EditionFeature.SAFE_STEP_DEFAULTS.isIn(run.codeEdition());
+    if (!hasDefaults || isStated("retry")) {
+      effect =
+          effect.withRetry(
+              retry.maxAttempts() > 1
+                      || thenWait
+                      || has(context, RunFeature.SINGLE_ATTEMPT_REJECTIONS)
+                  ? retry
+                  : retry.notExecutedOn(List.of()));
+    }
+    if (!notOn.isEmpty()) {
+      effect = effect.notOn(notOn);
+    }
     ArgumentFingerprints.Site fingerprintSite = parameters;
     if (fingerprintSite != null
         && effect instanceof ArgumentFingerprints.Recorder<@Nullable Object> recorder) {
@@ -522,6 +538,8 @@ final class EffectSite {
     }
     if (finishOnCancel) {
       effect = effect.withFinishOnCancel();
+    } else if (hasDefaults && isStated("finishOnCancel")) {
+      effect = effect.withFinishOnCancel(false);
     }
     if (thenWait) {
       effect = effect.thenWait();
@@ -536,6 +554,15 @@ final class EffectSite {
       effect = effect.withNoOp(value -> callNoOp(noOp, arguments, value));
     }
     return effect.call();
+  }
+
+  private boolean isStated(String option) {
+    Set<String> stated = statedOptions;
+    if (stated == null) {
+      stated = MergedOptions.stated(method);
+      statedOptions = stated;
+    }
+    return stated.contains(option);
   }
 
   /** Returns the arguments for display: a single value, or a map by parameter name. */

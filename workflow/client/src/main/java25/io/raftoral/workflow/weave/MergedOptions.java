@@ -11,8 +11,12 @@ import java.lang.classfile.Annotation;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Combines a loaded method's {@link SideEffect} with the {@link SideEffectDefaults} of its class.
@@ -32,7 +36,8 @@ final class MergedOptions {
     for (Method attribute : SideEffectDefaults.class.getDeclaredMethods()) {
       inherited.put(attribute.getName(), attribute);
     }
-    asWritten(effect).elements().forEach(each -> inherited.remove(each.name().stringValue()));
+    inherited.keySet().removeAll(writtenElements(effect, false));
+    inherited.remove("notOn");
     return (SideEffect)
         Proxy.newProxyInstance(
             SideEffect.class.getClassLoader(),
@@ -45,24 +50,51 @@ final class MergedOptions {
             });
   }
 
+  /** Returns the business failures that the method and its class list, apart from the policy's. */
+  static List<Class<? extends Throwable>> notOn(Method effect) {
+    List<Class<? extends Throwable>> listed =
+        new ArrayList<>(List.of(effect.getAnnotation(SideEffect.class).notOn()));
+    SideEffectDefaults defaults =
+        effect.getDeclaringClass().getAnnotation(SideEffectDefaults.class);
+    if (defaults != null) {
+      listed.addAll(List.of(defaults.notOn()));
+    }
+    return List.copyOf(listed);
+  }
+
+  /** Returns the names of the options that the method or its class states. */
+  static Set<String> stated(Method effect) {
+    return writtenElements(effect, true);
+  }
+
   /** Reads the class file, because reflection cannot tell an omitted attribute from its default. */
-  private static Annotation asWritten(Method effect) {
+  private static Set<String> writtenElements(Method effect, boolean withDefaults) {
     Class<?> owner = effect.getDeclaringClass();
     String name = ApplicationFrames.withOriginalNames(owner.getName());
     MethodType type = MethodType.methodType(effect.getReturnType(), effect.getParameterTypes());
+    ClassIndex index = new ClassIndex(ClassSource.of(owner.getClassLoader()));
     ClassIndex.Declared declared =
-        new ClassIndex(ClassSource.of(owner.getClassLoader()))
-            .resolve(
-                name.replace('.', '/'),
-                effect.getName(),
-                ApplicationFrames.withOriginalNames(type.toMethodDescriptorString()));
-    Annotation written = declared == null ? null : Annotated.find(declared.method(), "SideEffect");
+        index.resolve(
+            name.replace('.', '/'),
+            effect.getName(),
+            ApplicationFrames.withOriginalNames(type.toMethodDescriptorString()));
+    Annotation written =
+        declared == null
+            ? null
+            : Annotated.sideEffect(
+                withDefaults ? index.lineage(declared.owner()) : List.of(), declared.method());
     if (written == null) {
       throw new ConfigurationException(
-          "@SideEffectDefaults needs the class file of "
-              + name
-              + ", which its class loader does not provide: set the options on each method");
+          withDefaults
+              ? "the default options of edition 3 need the class file of "
+                  + name
+                  + ", which its class loader does not provide"
+              : "@SideEffectDefaults needs the class file of "
+                  + name
+                  + ", which its class loader does not provide: set the options on each method");
     }
-    return written;
+    return written.elements().stream()
+        .map(each -> each.name().stringValue())
+        .collect(Collectors.toSet());
   }
 }

@@ -93,6 +93,7 @@ final class AttemptExecution<R extends @Nullable Object> {
             branch,
             running,
             branch.effects().epoch(),
+            attempt.key(),
             attempt.firstPosition,
             attempt.inheritsKey() ? attempt.operationKey() : null);
     counts = context.counts().new AttemptCounts();
@@ -188,15 +189,17 @@ final class AttemptExecution<R extends @Nullable Object> {
   }
 
   private EffectContext newEffectContext() {
-    String key = attempt.key();
+    String key = progress.attemptKey();
+    String operationKey =
+        attempt.firstPosition == attempt.position && !attempt.inheritsKey()
+            ? key
+            : attempt.operationKey();
     return new EffectContext(
         context.workflowId(),
         options.name(),
         attempt.number,
-        key,
-        attempt.firstPosition == attempt.position && !attempt.inheritsKey()
-            ? key
-            : attempt.operationKey(),
+        attempt.idempotencyKey(key, operationKey),
+        operationKey,
         running.token(),
         context.services().config().node(),
         progress,

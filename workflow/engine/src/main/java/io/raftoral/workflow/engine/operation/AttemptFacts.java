@@ -42,6 +42,9 @@ record AttemptFacts(
     /** The verifier's result, or else the failure with a warning. */
     DOUBTFUL_FAILURE,
 
+    /** The failure with a warning. Before edition 3, most I/O errors are not verified. */
+    REPORTED_FAILURE,
+
     /** The verifier's result, or else an unknown outcome. */
     UNKNOWN,
 
@@ -53,7 +56,7 @@ record AttemptFacts(
     CANCELLED_IN_FLIGHT
   }
 
-  Verdict verdict(Delivery delivery) {
+  Verdict verdict(Delivery delivery, boolean verifiesAllFailures) {
     boolean atMostOnce = delivery == Delivery.AT_MOST_ONCE;
     Verdict unstarted = cancelled ? Verdict.CANCELLED_BEFORE_START : Verdict.EXPIRED_BEFORE_START;
     return switch (body) {
@@ -68,7 +71,12 @@ record AttemptFacts(
         if (failure == null || failure.isInterruption()) {
           yield Verdict.UNKNOWN;
         }
-        yield failure.isLostReply() ? Verdict.DOUBTFUL_FAILURE : Verdict.FAILURE;
+        if (verifiesAllFailures ? !failure.isDefinite() : failure.isLostReply()) {
+          yield Verdict.DOUBTFUL_FAILURE;
+        }
+        yield failure.isDefinite() || !failure.hasIoCause()
+            ? Verdict.FAILURE
+            : Verdict.REPORTED_FAILURE;
       }
     };
   }

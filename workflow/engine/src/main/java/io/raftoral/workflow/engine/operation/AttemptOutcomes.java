@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.operation.AttemptFacts.Body;
 import io.raftoral.workflow.engine.operation.AttemptFacts.Verdict;
+import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.owners.EffectStats;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -123,17 +124,17 @@ final class AttemptOutcomes<T extends @Nullable Object> {
 
   /** Returns the outcome of an attempt whose body has not run here. */
   Outcome conclude(AttemptFacts facts) {
-    return buildOutcome(facts.verdict(options.delivery()), Result.UNKNOWN);
+    return buildOutcome(verdictOf(facts), Result.UNKNOWN);
   }
 
   /** Returns the outcome of an attempt whose body has ended. */
   Outcome conclude(AttemptExecution<T> execution) {
     AttemptFacts facts = collectFacts(execution);
-    Verdict verdict = facts.verdict(options.delivery());
+    Verdict verdict = verdictOf(facts);
     Result result =
         switch (verdict) {
           case VALUE -> toResult(execution.value());
-          case FAILURE, DOUBTFUL_FAILURE, UNKNOWN ->
+          case FAILURE, DOUBTFUL_FAILURE, REPORTED_FAILURE, UNKNOWN ->
               toFailure(facts, Objects.requireNonNull(execution.thrown()));
           case EXPIRED_BEFORE_START, CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> Result.UNKNOWN;
         };
@@ -153,8 +154,11 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     AttemptFacts facts = new AttemptFacts(Body.FAILED, false, true, null);
     execution.recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
     execution.report(EffectStats.Attempt::failed);
-    return buildOutcome(
-        facts.verdict(options.delivery()), toFailure(facts, execution.timeoutException()));
+    return buildOutcome(verdictOf(facts), toFailure(facts, execution.timeoutException()));
+  }
+
+  private Verdict verdictOf(AttemptFacts facts) {
+    return facts.verdict(options.delivery(), options.verifiesAllFailures());
   }
 
   /** Also tells a task's board whether the worker's result is used. */
@@ -187,6 +191,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     return switch (verdict) {
       case VALUE, FAILURE -> toOutcome(bodyResult);
       case DOUBTFUL_FAILURE -> toOutcome(verifyFailure(bodyResult));
+      case REPORTED_FAILURE -> toOutcome(warnAboutFailure((Result.Failure) bodyResult));
       case UNKNOWN -> toOutcome(verify());
       case EXPIRED_BEFORE_START -> timeOutBeforeStart();
       case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT ->
@@ -201,7 +206,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
           result instanceof Result.Value
               ? LatencyRecorder.EffectEnd.COMPLETED
               : LatencyRecorder.EffectEnd.FAILED;
-      case FAILURE, DOUBTFUL_FAILURE ->
+      case FAILURE, DOUBTFUL_FAILURE, REPORTED_FAILURE ->
           timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
       case UNKNOWN -> LatencyRecorder.EffectEnd.UNKNOWN;
       case EXPIRED_BEFORE_START -> LatencyRecorder.EffectEnd.TIMED_OUT;
@@ -306,7 +311,10 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     return new Outcome.EffectDone(
         options.name(),
         attempt.number,
-        result,
+        options.keyScope() == KeyScope.REMAINING_ATTEMPTS
+                && result instanceof Result.Failure failure
+            ? RetryRules.mark(failure, RetryRules.KEEPS_KEY, "")
+            : result,
         fingerprints == null ? ArgumentFingerprints.UNKNOWN : fingerprints.prints(),
         recordedInputJson,
         counterValues,
@@ -405,13 +413,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   private Result verifyFailure(Result failure) {
     Result verified = verify();
     if (verified instanceof Result.Unknown) {
-      context.warn(
-          RunWarning.OUTCOME_UNKNOWN,
-          "step "
-              + options.name()
-              + " is at-most-once and received no reply, so it may have taken effect although it threw;"
-              + " check the outcome with its service. A verifier can determine such outcomes");
-      return failure;
+      return warnAboutFailure((Result.Failure) failure);
     }
     boolean isRuledOut =
         verified instanceof Result.Failure other && other.type().equals(RetryRules.RULED_OUT);
@@ -419,6 +421,19 @@ final class AttemptOutcomes<T extends @Nullable Object> {
         (attempt.number < options.retry().maxAttempts() || options.thenWait())
             && !rules.factsOf((Result.Failure) failure).isRejection();
     return isRuledOut && !mayRetry ? failure : verified;
+  }
+
+  private Result warnAboutFailure(Result.Failure failure) {
+    context.warn(
+        RunWarning.OUTCOME_UNKNOWN,
+        "step "
+            + options.name()
+            + (rules.factsOf(failure).isLostReply()
+                ? " is at-most-once and received no reply, so it may have taken effect although it threw;"
+                    + " check the outcome with its service. A verifier can determine such outcomes"
+                : " is at-most-once and may have taken effect although it threw; check the outcome with its service."
+                    + " List definite rejections in notOn or notExecutedOn. In edition 3, a verifier can determine other outcomes"));
+    return failure;
   }
 
   /** Returns what an operator's retry needs to know, if the group's format records it. */

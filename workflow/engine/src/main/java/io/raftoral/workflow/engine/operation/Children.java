@@ -120,6 +120,7 @@ final class Children {
       usedSinceRestart.add(id);
     }
     if (context.has(EditionFeature.LOSERS_CANCEL_CHILDREN)
+        && !context.branch().path().equals(BranchPath.MAIN)
         && outcome instanceof Outcome.ChildStarted started
         && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
       openOf(context.branch().path()).add(id);
@@ -271,18 +272,18 @@ final class Children {
   }
 
   /**
-   * Returns the policy to record for a child. Runs that started before format 5 terminate their
-   * children instead of cancelling them. A child that is part of a cleanup must not be cancelled
-   * with its parent.
+   * Returns the policy to record for a child. A cancellation reaches neither the children of runs
+   * that started before format 5, nor those that are part of a cleanup.
    */
   private ChildPolicy effectivePolicy(ChildPolicy requested) {
     if (!requested.isCancelledWithParent()) {
       return requested;
     }
+    boolean cancelsOnClose = EditionFeature.CANCEL_CHILDREN_ON_CLOSE.isIn(context.codeEdition());
     if (!context.has(RunFeature.CANCEL_WITH_PARENT) || context.branch().scope().isCleaningUp()) {
-      return ChildPolicy.TERMINATE;
+      return cancelsOnClose ? ChildPolicy.REQUEST_CANCEL : ChildPolicy.TERMINATE;
     }
-    return context.branch().path().equals(BranchPath.MAIN)
+    return !cancelsOnClose && context.branch().path().equals(BranchPath.MAIN)
         ? ChildPolicy.CANCEL_WITH_PARENT
         : ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END;
   }

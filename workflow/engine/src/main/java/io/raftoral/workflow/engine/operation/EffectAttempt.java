@@ -7,6 +7,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -51,6 +52,9 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /** The position of the first attempt, which identifies the effect. */
   final long firstPosition;
+
+  /** The position of the attempt whose key this one uses, unless all attempts share a key. */
+  private final long keyPosition;
 
   /** When the attempt started, on the group clock. */
   final long sinceMs;
@@ -117,6 +121,10 @@ final class EffectAttempt<T extends @Nullable Object> {
     number = previous == null ? 1 : previous.number + 1;
     position = branch.journal().position() + 1;
     firstPosition = previous == null ? position : previous.firstPosition;
+    keyPosition =
+        previous != null && previousFailure != null && previousFailure.isA(RetryRules.KEEPS_KEY)
+            ? previous.keyPosition
+            : position;
     inherited =
         previous == null
             ? context.inheritedKeys().take(branch, position, options.name())
@@ -133,9 +141,21 @@ final class EffectAttempt<T extends @Nullable Object> {
             context, "effect", options.name(), options.type(), options.task() != null);
   }
 
-  /** The attempt's idempotency key. Computed on demand: shadows rarely need it. */
+  /** The attempt's own key. Computed on demand: shadows rarely need it. */
   String key() {
     return context.services().operationKey(context.info(), branch.path(), position);
+  }
+
+  /** Returns the idempotency key, given the attempt's own key and the operation key. */
+  String idempotencyKey(String ownKey, String operationKey) {
+    if (options.keyScope() == KeyScope.CALL
+        || keyPosition == firstPosition
+            && (number > 1 || options.keyScope() == KeyScope.REMAINING_ATTEMPTS)) {
+      return operationKey;
+    }
+    return keyPosition == position
+        ? ownKey
+        : context.services().operationKey(context.info(), branch.path(), keyPosition);
   }
 
   /** The key that all attempts of the effect share. */

@@ -6,19 +6,33 @@ import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.LibraryStep;
+import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
+import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The options of a side effect call. {@link EffectRetries} executes it. */
+/** The options of a side effect call, and their defaults. {@link EffectRetries} executes it. */
 final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprints.Recorder<T> {
   /** The value of a timeout that is not set. */
   static final long NO_LIMIT = FailureHandling.NO_DEADLINE;
+
+  /** The policy of an edition 3 step that states none. Its attempts span over three hours. */
+  private static final RetryPolicy DEFAULT_RETRY =
+      RetryPolicy.exponential(30, Duration.ofSeconds(1)).withMaxBackoff(Duration.ofMinutes(10));
+
+  /** Replaces {@link #DEFAULT_RETRY} while the caller of an update is waiting. */
+  private static final RetryPolicy UPDATE_RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
 
   private final RunContext context;
   private final String name;
@@ -29,14 +43,17 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
 
   // Assigned only while with() builds a modified copy.
   private Delivery delivery = Delivery.AT_LEAST_ONCE;
-  private RetryPolicy retry = RetryPolicy.NONE;
+
+  /** Null unless the code states a policy. */
+  private @Nullable RetryPolicy retry;
+
+  /** The names of the business failures, in addition to the policy's. */
+  private List<String> notOn = List.of();
+
   private boolean thenWait;
 
   /** The task that a worker executes; null for a local effect. */
   private RemoteBody.@Nullable Call task;
-
-  /** Whether this is a task whose caller has not chosen a retry policy. */
-  private boolean lacksRetryPolicy;
 
   /** The timeout of a single attempt. */
   private long timeoutMs = NO_LIMIT;
@@ -47,7 +64,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
   /** How long a cancellation waits for a running attempt; 0 for the default. */
   private long cancellationWaitMs;
 
-  private boolean finishOnCancel;
+  /** Null unless the code states it. */
+  private @Nullable Boolean finishOnCancel;
 
   /** The queue from which each attempt needs a permit; null if it needs none. */
   private @Nullable QueueEntry queueEntry;
@@ -81,8 +99,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     EffectCall<T> call =
         new EffectCall<>(context, task.type().name(), task.type().resultType(), null);
     call.task = task;
-    call.retry = task.type().retry().orElse(RetryPolicy.NONE);
-    call.lacksRetryPolicy = task.type().retry().isEmpty();
+    call.retry = task.type().retry().orElse(null);
     return call;
   }
 
@@ -92,7 +109,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     changed.retry = retry;
     changed.thenWait = thenWait;
     changed.task = task;
-    changed.lacksRetryPolicy = lacksRetryPolicy;
+    changed.notOn = notOn;
     changed.timeoutMs = timeoutMs;
     changed.totalTimeoutMs = totalTimeoutMs;
     changed.heartbeatTimeoutMs = heartbeatTimeoutMs;
@@ -120,11 +137,15 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
 
   @Override
   public Effect<T> withRetry(RetryPolicy changed) {
+    return with(call -> call.retry = changed);
+  }
+
+  @Override
+  public Effect<T> notOn(List<Class<? extends Throwable>> exceptions) {
     return with(
-        call -> {
-          call.retry = changed;
-          call.lacksRetryPolicy = false;
-        });
+        call ->
+            call.notOn =
+                Stream.concat(notOn.stream(), exceptions.stream().map(Class::getName)).toList());
   }
 
   @Override
@@ -154,7 +175,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
 
   @Override
   public Effect<T> withFinishOnCancel() {
-    return with(call -> call.finishOnCancel = true);
+    return withFinishOnCancel(true);
+  }
+
+  @Override
+  public Effect<T> withFinishOnCancel(boolean finishes) {
+    return with(call -> call.finishOnCancel = finishes);
   }
 
   @Override
@@ -208,18 +234,31 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
               + name
               + " cannot combine thenWait with a total timeout; limit each attempt with withTimeout");
     }
-    if (lacksRetryPolicy) {
+    if (task != null && retry == null) {
       throw new IllegalStateException(
           "task "
               + name
               + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
               + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
     }
-    if (finishOnCancel && timeoutMs == NO_LIMIT) {
+    if (Boolean.TRUE.equals(finishOnCancel) && timeoutMs == NO_LIMIT) {
       throw new IllegalStateException(
           "effect "
               + name
               + " could delay a cancellation forever: withFinishOnCancel requires withTimeout");
+    }
+    boolean isApplicationStep = task == null && !(body instanceof LibraryStep);
+    int edition = isApplicationStep ? context.codeEdition() : 1;
+    if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition)) {
+      requireTimeLimit();
+    }
+    boolean hasDefaults = EditionFeature.SAFE_STEP_DEFAULTS.isIn(edition);
+    RetryPolicy policy = retry;
+    boolean waits = thenWait;
+    if (policy == null && hasDefaults && delivery == Delivery.AT_LEAST_ONCE) {
+      boolean isBrief = !thenWait && context.branch().scope().delaysUpdate();
+      policy = isBrief ? UPDATE_RETRY : DEFAULT_RETRY;
+      waits = !isBrief && totalTimeoutMs == NO_LIMIT;
     }
     ArgumentFingerprints fingerprints =
         arguments != null
@@ -234,19 +273,71 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 body,
                 task,
                 delivery,
-                retry,
-                thenWait,
+                withBusinessFailures(policy == null ? RetryPolicy.NONE : policy),
+                waits,
                 timeoutMs,
                 totalTimeoutMs,
                 heartbeatTimeoutMs,
                 cancellationWaitMs,
-                finishOnCancel,
+                finishOnCancel != null
+                    ? finishOnCancel
+                    : hasDefaults && timeoutMs != NO_LIMIT && cancellationWaitMs == 0,
                 queueEntry,
                 verifier,
                 noOp,
                 platformThread,
                 input,
-                fingerprints))
+                fingerprints,
+                keyScope(isApplicationStep),
+                EditionFeature.VERIFIED_FAILURES.isIn(edition)))
         .call();
+  }
+
+  /**
+   * Blocks the run instead of throwing. An exception would start compensations, which may lack a
+   * limit too, and would change the replay of open runs.
+   */
+  private void requireTimeLimit() {
+    if (timeoutMs == NO_LIMIT && totalTimeoutMs == NO_LIMIT && heartbeatTimeoutMs == NO_LIMIT) {
+      context.branch().scope().checkNotNested();
+      throw context
+          .branch()
+          .journal()
+          .blocker()
+          .block(
+              RunProblem.of(
+                  RunProblem.Kind.DIVERGED,
+                  "side effect "
+                      + name
+                      + " has no time limit, which edition 3 requires: add "
+                      + (body instanceof ExceptionRebuilder
+                          ? "timeout = \"10s\" to its @SideEffect"
+                          : ".withTimeout(Duration.ofSeconds(10)) before call()")
+                      + ", or a total or heartbeat timeout. The run continues when the corrected code is deployed"));
+    }
+  }
+
+  private RetryPolicy withBusinessFailures(RetryPolicy policy) {
+    return notOn.isEmpty()
+        ? policy
+        : new RetryPolicy(
+            policy.maxAttempts(),
+            policy.initialBackoff(),
+            policy.maxBackoff(),
+            Stream.concat(policy.nonRetryable().stream(), notOn.stream()).toList(),
+            policy.notExecuted(),
+            policy.jitter());
+  }
+
+  private KeyScope keyScope(boolean isApplicationStep) {
+    if (!isApplicationStep || delivery == Delivery.AT_MOST_ONCE) {
+      return KeyScope.ATTEMPT;
+    }
+    if (context.has(EditionFeature.STABLE_IDEMPOTENCY_KEYS)) {
+      return KeyScope.CALL;
+    }
+    return EditionFeature.STABLE_IDEMPOTENCY_KEYS.isIn(context.codeEdition())
+        ? KeyScope.REMAINING_ATTEMPTS
+        : KeyScope.ATTEMPT;
   }
 }

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param argumentFingerprints the argument fingerprints that are compared with the journal; null if
  *     arguments are not compared
+ * @param verifiesAllFailures whether any exception of an at-most-once attempt is doubted, unless it
+ *     is known to be definite
  */
 record EffectOptions<T extends @Nullable Object>(
     String name,
@@ -34,4 +36,18 @@ record EffectOptions<T extends @Nullable Object>(
     Consumer<T> noOp,
     boolean platformThread,
     @Nullable RecordedInput input,
-    @Nullable ArgumentFingerprints argumentFingerprints) {}
+    @Nullable ArgumentFingerprints argumentFingerprints,
+    KeyScope keyScope,
+    boolean verifiesAllFailures) {
+  /** Which attempts share an idempotency key. */
+  enum KeyScope {
+    ATTEMPT,
+    CALL,
+
+    /**
+     * Edition 3 code in an older run. Older code may have begun the current attempt with its own
+     * key, so the attempt keeps that key, and passes it on if it fails.
+     */
+    REMAINING_ATTEMPTS
+  }
+}

@@ -6,8 +6,12 @@ import io.raftoral.workflow.wire.Result;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.UnresolvedAddressException;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
@@ -23,6 +27,13 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
           TimeoutException.class.getName(),
           InterruptedIOException.class.getName(),
           ClosedByInterruptException.class.getName());
+
+  private static final List<String> CONNECT_ERRORS =
+      List.of(
+          ConnectException.class.getName(),
+          NoRouteToHostException.class.getName(),
+          UnknownHostException.class.getName(),
+          UnresolvedAddressException.class.getName());
 
   /** Whether the policy or a verifier rules out that the attempt took effect. */
   boolean provesNotExecuted() {
@@ -64,6 +75,31 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
                         // Its subclasses mean that no connection was established.
                         || each.type().equals(SocketException.class.getName())
                         || each.isA(EOFException.class.getName()));
+  }
+
+  /** Whether the code lists the failure, or it shows that no request was sent. */
+  boolean isDefinite() {
+    return isRejection()
+        || provesNotExecuted()
+        || failure.isA(RetryRules.RETURNED)
+        || isConnectError();
+  }
+
+  boolean hasIoCause() {
+    return causes().anyMatch(each -> each.isA(IOException.class.getName()));
+  }
+
+  /** A client that retries by itself may attach the failures of its earlier requests. */
+  private boolean isConnectError() {
+    return causes()
+            .anyMatch(
+                each ->
+                    each.type().endsWith("ConnectTimeoutException")
+                        || CONNECT_ERRORS.stream().anyMatch(each::isA))
+        && causes()
+            .flatMap(each -> each.origin().suppressed().stream())
+            .map(earlier -> new FailureFacts(earlier, policy))
+            .allMatch(earlier -> !earlier.hasIoCause() || earlier.isConnectError());
   }
 
   /** Classifies the failure for restarts. */

@@ -5,6 +5,7 @@ import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.base.AttemptKeySource;
 import io.raftoral.workflow.base.CommitGuard;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchEffects.RunningEffect;
@@ -25,7 +26,7 @@ import org.slf4j.Logger;
  * Reports are stored outside the journal: workflow code never sees them, only later attempts of the
  * same effect do.
  */
-public final class ProgressReporter implements EffectProgress, CommitGuard {
+public final class ProgressReporter implements EffectProgress, CommitGuard, AttemptKeySource {
   /** How long reports are coalesced before the latest one is sent. */
   static final long COALESCE_MS = 100;
 
@@ -38,6 +39,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   private final Branch branch;
   private final RunningEffect running;
   private final Epoch epoch;
+  private final String attemptKey;
   private final long firstAttemptPosition;
   private final @Nullable String inheritedKey;
 
@@ -76,14 +78,21 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
       Branch branch,
       RunningEffect running,
       Epoch epoch,
+      String attemptKey,
       long firstAttemptPosition,
       @Nullable String inheritedKey) {
     this.context = context;
     this.branch = branch;
     this.running = running;
     this.epoch = epoch;
+    this.attemptKey = attemptKey;
     this.firstAttemptPosition = firstAttemptPosition;
     this.inheritedKey = inheritedKey;
+  }
+
+  @Override
+  public String attemptKey() {
+    return attemptKey;
   }
 
   private EngineRuntime runtime() {

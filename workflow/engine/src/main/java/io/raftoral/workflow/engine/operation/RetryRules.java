@@ -29,6 +29,12 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
    */
   static final String RETURNED = TaskProtocol.NOT_RETRYABLE;
 
+  /**
+   * Marker among the supertypes of a failure whose idempotency key the next attempt uses too.
+   * Unlike a new field, it can be stored while some members still run release 0.8.0.
+   */
+  static final String KEEPS_KEY = "io.raftoral.workflow.KeepsKey";
+
   private static final double MAX_HASH = 0xFFFF_FFFFL;
 
   /** Keeps a step without a backoff from spinning while it cannot wait for an operator. */
@@ -122,8 +128,12 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
 
   /** Marks a failure so that no retry policy runs the effect again. */
   static Result.Failure markNonRetryable(Result.Failure failure, String consequence) {
+    return mark(failure, RETURNED, consequence);
+  }
+
+  static Result.Failure mark(Result.Failure failure, String marker, String consequence) {
     List<String> supertypes = new ArrayList<>(failure.supertypes());
-    supertypes.add(RETURNED);
+    supertypes.add(marker);
     return new Result.Failure(
         failure.type(), failure.message() + consequence, supertypes, failure.origin());
   }

@@ -638,6 +638,11 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   }
 
   @Override
+  public int codeEdition() {
+    return incarnation.host().code().edition();
+  }
+
+  @Override
   public boolean hasBulkCheckpoints() {
     return has(RunFeature.BULK_CHECKPOINTS);
   }

@@ -127,6 +127,7 @@ final class SignalDispatcher {
     boolean isValidated =
         entry.update() || handler.update() && context.has(RunFeature.VALIDATED_SIGNALS);
     scope.runningHandler = entry.name();
+    scope.answersUpdate = entry.update() && scope.isHandler();
     try {
       Object argument = deliver(entry, handler.argument());
       Result.Failure rejection =

@@ -123,6 +123,9 @@ public final class BranchScope {
   /** The signal or update that is being handled, or null. */
   public @Nullable String runningHandler;
 
+  /** Whether this branch handles an update, or was forked by one that does. */
+  public boolean answersUpdate;
+
   /** Records the changes of the bulk operations in progress; null if there are none. */
   public @Nullable Runnable deferredCheckpoint;
 
@@ -238,6 +241,7 @@ public final class BranchScope {
         markerAnswers.addAll(parent.markerAnswers);
       }
     }
+    answersUpdate = parent != null && kind != Kind.HANDLER && parent.answersUpdate;
     forkedByCompensation = parent != null && parent.isCompensating();
     compensation = parent == null || kind == Kind.HANDLER ? null : parent.compensation;
     sagaSteps = parent == null || kind == Kind.HANDLER ? null : parent.sagaSteps;
@@ -759,6 +763,14 @@ public final class BranchScope {
   /** Whether this is a compensation or shielded code. Other threads may ask during an operation. */
   boolean isShielded() {
     return shieldDepth > 0 || forkedInShield;
+  }
+
+  /**
+   * Whether a step should give up soon, because the caller of an update waits for it. A
+   * compensation must not give up.
+   */
+  public boolean delaysUpdate() {
+    return answersUpdate && compensationDepth == 0 && compensation == null;
   }
 
   boolean isCompensating() {

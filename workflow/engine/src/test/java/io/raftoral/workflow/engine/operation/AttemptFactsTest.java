@@ -41,8 +41,8 @@ class AttemptFactsTest {
       Body body, boolean cancelled, boolean timedOut, Verdict atLeastOnce, Verdict atMostOnce) {
     AttemptFacts facts = new AttemptFacts(body, cancelled, timedOut, null);
 
-    assertThat(facts.verdict(Delivery.AT_LEAST_ONCE)).isEqualTo(atLeastOnce);
-    assertThat(facts.verdict(Delivery.AT_MOST_ONCE)).isEqualTo(atMostOnce);
+    assertThat(facts.verdict(Delivery.AT_LEAST_ONCE, false)).isEqualTo(atLeastOnce);
+    assertThat(facts.verdict(Delivery.AT_MOST_ONCE, false)).isEqualTo(atMostOnce);
   }
 
   @ParameterizedTest
@@ -53,7 +53,7 @@ class AttemptFactsTest {
           lang.IllegalStateException,       FAILURE, false, KIND_UNCERTAIN
           lang.IllegalArgumentException,    FAILURE, false, KIND_REJECTED
           net.ConnectException,             FAILURE, false, KIND_REJECTED
-          io.IOException,                   FAILURE, true,  KIND_UNCERTAIN
+          io.IOException,          REPORTED_FAILURE, true,  KIND_UNCERTAIN
           net.SocketTimeoutException,       UNKNOWN, true,  KIND_UNCERTAIN
           util.concurrent.TimeoutException, UNKNOWN, true,  KIND_UNCERTAIN
           net.http.HttpTimeoutException,                    DOUBTFUL_FAILURE, true, KIND_UNCERTAIN
@@ -79,8 +79,8 @@ class AttemptFactsTest {
         new FailureFacts(Result.Failure.of(Objects.requireNonNull(thrown)), POLICY);
     AttemptFacts facts = new AttemptFacts(Body.FAILED, false, false, failure);
 
-    assertThat(facts.verdict(Delivery.AT_LEAST_ONCE)).isEqualTo(Verdict.FAILURE);
-    assertThat(facts.verdict(Delivery.AT_MOST_ONCE)).isEqualTo(atMostOnce);
+    assertThat(facts.verdict(Delivery.AT_LEAST_ONCE, false)).isEqualTo(Verdict.FAILURE);
+    assertThat(facts.verdict(Delivery.AT_MOST_ONCE, false)).isEqualTo(atMostOnce);
     assertThat(failure.mayTakeEffectLater(false)).isEqualTo(mayTakeEffectLater);
     assertThat(failure.kind(true, false, true)).isEqualTo(kind);
   }

@@ -4,6 +4,7 @@ import io.raftoral.proto.v1.WorkflowProto.ChildVisit;
 import io.raftoral.proto.v1.WorkflowProto.ChildVisits;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -252,6 +253,7 @@ final class ChildCascade {
   private void close(ChildVisit visit, RunStatus parentStatus, OpenRun child) {
     String reason = "its parent " + visit.getParentId() + " ended";
     boolean terminated = parentStatus == RunStatus.TERMINATED;
+    boolean failed = parentStatus == RunStatus.FAILED || parentStatus == RunStatus.TIMED_OUT;
     switch (child.info.origin().onParentClose()) {
       case TERMINATE -> signals.endAndCloseChildren(child, RunStatus.TERMINATED, reason);
       case REQUEST_CANCEL -> cancel(child, reason);
@@ -260,12 +262,14 @@ final class ChildCascade {
         if (terminated) {
           signals.endAndCloseChildren(child, RunStatus.TERMINATED, reason);
         } else if (!visit.hasCancelReason()) {
+          if (!failed && child.asks().cancelReason() == null) {
+            warnOfUnawaitedChild(visit, child);
+          }
           cancel(child, reason);
         }
       }
       case CANCEL_WITH_PARENT -> {
         boolean mayBeCompensating = visit.hasCancelReason() || child.asks().cancelReason() != null;
-        boolean failed = parentStatus == RunStatus.FAILED || parentStatus == RunStatus.TIMED_OUT;
         if (!mayBeCompensating && failed) {
           cancel(child, reason);
         } else if (terminated || !mayBeCompensating) {
@@ -275,6 +279,28 @@ final class ChildCascade {
           signals.endAndCloseChildren(child, RunStatus.TERMINATED, reason);
         }
       }
+    }
+  }
+
+  /** The parent may have meant the child to finish. */
+  private void warnOfUnawaitedChild(ChildVisit visit, OpenRun child) {
+    // Older formats must charge the same work as older releases do.
+    RunInfo parent =
+        FormatFeature.EDITION_3.isIn(writer.meta.format())
+            ? writer.info(visit.getSlot(), visit.getParentRun())
+            : null;
+    if (parent == null) {
+      return;
+    }
+    writer.deferred.chargeRead(parent.inputBytes());
+    if (parent.has(EditionFeature.UNAWAITED_CHILD_WARNINGS)) {
+      writer.warnings.add(
+          parent.withoutLargeInput(),
+          RunWarning.CHILD_CANCELLED,
+          "the end of this run cancelled its open child \""
+              + child.info.workflowId()
+              + "\"; await the child's result, or start it with a ParentClosePolicy:"
+              + " ABANDON lets it finish, and REQUEST_CANCEL cancels it without this warning");
     }
   }
 

@@ -16,9 +16,9 @@ public enum ChildPolicy {
    */
   CANCEL_WITH_PARENT,
   /**
-   * The default for a child that a forked branch starts. Like {@link #CANCEL_WITH_PARENT}, but the
-   * child is also cancelled, rather than terminated, when its parent completes. A child that is
-   * still open then usually belongs to a cancelled branch.
+   * The default in edition 3, and for a child that a forked branch starts. Like {@link
+   * #CANCEL_WITH_PARENT}, but the child is also cancelled, rather than terminated, when its parent
+   * completes.
    */
   CANCEL_WITH_PARENT_OR_AT_END;
 

@@ -1,0 +1,10 @@
+package io.raftoral.workflow.base;
+
+/**
+ * Supplies {@code EffectContext.attemptKey}. The context's progress object implements this, because
+ * another record component would break applications that use record patterns.
+ */
+public interface AttemptKeySource {
+  /** Returns the key of this attempt alone. */
+  String attemptKey();
+}

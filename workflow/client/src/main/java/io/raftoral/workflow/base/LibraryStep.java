@@ -1,0 +1,7 @@
+package io.raftoral.workflow.base;
+
+/**
+ * Marks the body of a side effect that a library calls for an application, such as a job or a model
+ * call. The library chooses its options, so no edition adds defaults or requirements to them.
+ */
+public interface LibraryStep {}
