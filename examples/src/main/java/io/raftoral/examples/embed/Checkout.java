@@ -6,22 +6,13 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import java.time.Duration;
 
 /** The README's workflow: charges an order once, and refunds it if the run is cancelled. */
-@DistributedWorkflow(edition = 2)
-@SideEffectDefaults(
-    timeout = "10s",
-    finishOnCancel = true,
-    retry =
-        @Retry(
-            attempts = 30,
-            maxBackoff = "10m",
-            thenWait = true,
-            notOn = CardDeclinedException.class))
+@DistributedWorkflow(edition = 3)
+@SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Checkout {
   private final Payments payments;
   @Replicated private String status = "NEW";
@@ -33,7 +24,11 @@ public class Checkout {
   public String run(Order order) {
     return Workflow.saga(
         saga -> {
-          saga.compensateWith(() -> refund(order));
+          saga.compensateWith(
+              () -> {
+                refund(order);
+                status = "CANCELLED";
+              });
           String receipt = charge(order);
           status = "PAID";
           Workflow.sleep(Duration.ofSeconds(2));
@@ -43,7 +38,7 @@ public class Checkout {
 
   @SideEffect
   private String charge(Order order) {
-    return payments.charge(order, Workflow.operationKey());
+    return payments.charge(order, Workflow.idempotencyKey());
   }
 
   @SideEffect

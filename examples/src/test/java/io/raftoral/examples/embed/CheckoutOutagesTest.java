@@ -15,6 +15,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the README's workflow against a slow and failing payment provider. */
 class CheckoutOutagesTest {
@@ -38,6 +40,39 @@ class CheckoutOutagesTest {
                 assertThat(payments.charges)
                     .hasSize(run.summary().status() == RunStatus.COMPLETED ? 1 : 0))
         .survivesCancellation();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PT0.5S, false", "PT2S, true", "PT3H, false"})
+  void anOutageOfUpToThreeHoursChargesOnce(Duration outage, boolean losesReplies) {
+    payments.chargesFail = !losesReplies;
+    payments.losesReplies = losesReplies;
+    var run = cluster.start(Checkout::run, "order-42", order);
+    cluster.advance(outage);
+    assertThat(run.query(Checkout::status)).isEqualTo("NEW");
+
+    payments.chargesFail = false;
+    payments.losesReplies = false;
+
+    assertThat(run.result()).isEqualTo("receipt");
+    assertThat(payments.charges).hasSize(1);
+  }
+
+  @Test
+  void aCancellationDuringTheChargeLeavesNoChargeThoughTheRefundFailsOnce() {
+    payments.refundsFail = true;
+    var run = cluster.start(Checkout::run, "order-42", order);
+    cluster.advance(Duration.ofMillis(500));
+    cluster.client().cancel("order-42", "changed my mind");
+    cluster.advance(Duration.ofMillis(1_500));
+    assertThat(payments.charges).hasSize(1);
+
+    payments.refundsFail = false;
+    cluster.advance(Duration.ofSeconds(5));
+
+    assertThat(run.describe().summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(run.query(Checkout::status)).isEqualTo("CANCELLED");
+    assertThat(payments.charges).isEmpty();
   }
 
   @Test
@@ -81,12 +116,14 @@ class CheckoutOutagesTest {
 
   private static final class SlowPayments implements Payments {
     final Set<String> charges = new HashSet<>();
+    boolean chargesFail;
     boolean declines;
     boolean losesReplies;
     boolean refundsFail;
 
     @Override
     public String charge(Order order, String idempotencyKey) {
+      if (chargesFail) throw new IllegalStateException("HTTP 503");
       if (declines) throw new CardDeclinedException("declined");
       SimulatedCall call = SimulatedCall.taking(Duration.ofMillis(1_500));
       (losesReplies ? call.withLostReply() : call).run(() -> charges.add(idempotencyKey));
