@@ -111,6 +111,9 @@ public enum EditionFeature {
   /** A side effect that states nothing else is retried, and finishes after a cancellation. */
   SAFE_STEP_DEFAULTS(3),
 
+  /** Lint findings that older editions only warn about are errors, wherever they are certain. */
+  CERTAIN_FINDINGS_ARE_ERRORS(3),
+
   /** Any exception of an at-most-once step is verified, unless it is known to be definite. */
   VERIFIED_FAILURES(3),
 
