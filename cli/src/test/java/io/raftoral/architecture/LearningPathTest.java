@@ -47,15 +47,15 @@ class LearningPathTest {
   }
 
   @Test
-  void onlyItsReferencePageDescribesEditionOne() throws IOException {
+  void onlyItsReferencePageDescribesOlderEditions() throws IOException {
     // Other pages may have a link to it.
-    assertThat(pagesWith("(?<!\\[)[Ee]dition (= )?1|\\bTHREADS\\b|scheduling = "))
+    assertThat(pagesWith("(?<!\\[)[Ee]dition (= )?[12]|\\bTHREADS\\b|scheduling = "))
         .containsExactly("edition-1.md");
   }
 
   @Test
-  void everyWorkflowClassInTheManualDeclaresEditionTwo() throws IOException {
-    assertThat(pagesWith("(?m)^ *@DistributedWorkflow(?!\\([^)]*edition = 2)")).isEmpty();
+  void everyWorkflowClassInTheManualDeclaresEditionThree() throws IOException {
+    assertThat(pagesWith("(?m)^ *@DistributedWorkflow(?!\\([^)]*edition = 3)")).isEmpty();
   }
 
   private static List<String> path() throws IOException {

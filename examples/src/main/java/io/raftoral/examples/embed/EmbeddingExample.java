@@ -1,7 +1,6 @@
 package io.raftoral.examples.embed;
 
 import io.raftoral.workflow.EffectBody;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
@@ -14,14 +13,14 @@ public final class EmbeddingExample {
 
   static final WorkflowType<Order, String> CHECKOUT =
       WorkflowType.of("checkout", 1, Order.class, String.class, EmbeddingExample::checkout)
-          .withEdition(2);
+          .withEdition(3);
 
   static String checkout(WorkflowContext ctx, Order order) {
     var status = ctx.replicated("status", String.class, "NEW");
-    EffectBody<String> charge = call -> Bank.charge(order.cents(), call.operationKey());
+    EffectBody<String> charge = call -> Bank.charge(order.cents(), call.idempotencyKey());
     String receipt =
         ctx.sideEffect("charge", String.class, charge)
-            .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1))) // survives a failover
+            .withTimeout(Duration.ofSeconds(10)) // of each attempt
             .call(); // runs on one node only; the outcome is checkpointed
     status.set("PAID"); // a replicated checkpoint; does not wait
     ctx.sleep(Duration.ofSeconds(2)); // durable: survives the death of every node

@@ -30,7 +30,7 @@ interface AnnotationsPage {
     Receipt charge(Order order);
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   public class Sale {
     private final Payments payments;
 
@@ -43,7 +43,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Payment {
     private final Bank bank;
 
@@ -70,9 +70,9 @@ interface AnnotationsPage {
           .orElse(Verified.unknown());
     }
 
-    @SideEffect(limit = "bank", limitKey = "accountOf")
+    @SideEffect(timeout = "10s", limit = "bank", limitKey = "accountOf")
     private Receipt charge(Order order) {
-      return bank.charge(order, Workflow.operationKey());
+      return bank.charge(order, Workflow.idempotencyKey());
     }
 
     String accountOf(Order order) {

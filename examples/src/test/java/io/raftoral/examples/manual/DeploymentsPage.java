@@ -26,7 +26,7 @@ abstract class DeploymentsPage {
   }
 
   @DistributedWorkflow(
-      edition = 2,
+      edition = 3,
       suspendOn = {NullPointerException.class, ClassCastException.class})
   static class Screening {
     public void run() {
@@ -36,10 +36,10 @@ abstract class DeploymentsPage {
       charge();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10s")
     void screen() {}
 
-    @SideEffect
+    @SideEffect(timeout = "10s")
     void charge() {}
   }
 }

@@ -5,7 +5,6 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
@@ -13,16 +12,8 @@ import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 
 /** The running example of docs/workflows.md. */
-@DistributedWorkflow(edition = 2)
-@SideEffectDefaults(
-    timeout = "10s",
-    finishOnCancel = true,
-    retry =
-        @Retry(
-            attempts = 30,
-            maxBackoff = "10m",
-            thenWait = true,
-            notOn = CardDeclinedException.class))
+@DistributedWorkflow(edition = 3)
+@SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Fulfilment {
   public record Order(String id, int cents, String card, String address) {}
 
@@ -63,7 +54,7 @@ public class Fulfilment {
 
   @SideEffect
   private void charge(Order order, String from) {
-    shop.charge(order.id(), order.cents(), from, Workflow.operationKey());
+    shop.charge(order.id(), order.cents(), from, Workflow.idempotencyKey());
   }
 
   @SideEffect

@@ -9,7 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /** The idle loop of docs/messages.md. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow(edition = 3)
 class IdleLoopPage {
   private final Queue<String> work = new ArrayDeque<>();
 
@@ -27,9 +27,9 @@ class IdleLoopPage {
     work.add(item);
   }
 
-  @SideEffect
+  @SideEffect(timeout = "10s")
   void process(String item) {}
 
-  @SideEffect
+  @SideEffect(timeout = "10s")
   void flush() {}
 }

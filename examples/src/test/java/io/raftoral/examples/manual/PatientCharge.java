@@ -10,7 +10,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.util.UUID;
 
 /** The examples of a short key and a waiting step in docs/side-effects.md. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow(edition = 3)
 public class PatientCharge {
   private final Fulfilment.Shop shop;
 
@@ -24,14 +24,10 @@ public class PatientCharge {
 
   @SideEffect(
       timeout = "10s",
-      retry =
-          @Retry(
-              attempts = 30,
-              maxBackoff = "10m",
-              notOn = CardDeclinedException.class,
-              thenWait = true))
+      notOn = CardDeclinedException.class,
+      retry = @Retry(attempts = 100, maxBackoff = "15m", thenWait = true))
   private void charge(Fulfilment.Order order) {
-    String key = UUID.nameUUIDFromBytes(Workflow.operationKey().getBytes(UTF_8)).toString();
+    String key = UUID.nameUUIDFromBytes(Workflow.idempotencyKey().getBytes(UTF_8)).toString();
     shop.charge(order.id(), order.cents(), order.card(), key);
   }
 }

@@ -4,6 +4,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
@@ -13,7 +14,7 @@ interface QueuesPage {
   record Order(String customer, String account) {}
 
   interface Bank {
-    String charge(Order order);
+    String charge(Order order, String key);
   }
 
   default void startInQueue(RaftoralClient client, Order order) {
@@ -28,7 +29,7 @@ interface QueuesPage {
     client.with(options).start(Checkout::run, "order-42", order);
   }
 
-  @DistributedWorkflow(name = "QueuedCheckout", edition = 2)
+  @DistributedWorkflow(name = "QueuedCheckout", edition = 3)
   class Checkout {
     private final Bank bank;
 
@@ -40,9 +41,9 @@ interface QueuesPage {
       return charge(order);
     }
 
-    @SideEffect(limit = "bank")
+    @SideEffect(timeout = "10s", limit = "bank")
     private String charge(Order order) {
-      return bank.charge(order);
+      return bank.charge(order, Workflow.idempotencyKey());
     }
   }
 }

@@ -3,11 +3,10 @@ package io.raftoral.examples.manual;
 import io.raftoral.examples.manual.Fulfilment.Shop;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 
 /** The child workflow of {@link Fulfilment}. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow(edition = 3)
 public class Shipment {
   private final Shop shop;
 
@@ -19,16 +18,8 @@ public class Shipment {
     return ship(orderId, address);
   }
 
-  @SideEffect(
-      timeout = "10s",
-      finishOnCancel = true,
-      retry =
-          @Retry(
-              attempts = 30,
-              maxBackoff = "10m",
-              thenWait = true,
-              notOn = IllegalArgumentException.class))
+  @SideEffect(timeout = "10s", notOn = IllegalArgumentException.class)
   private String ship(String orderId, String address) {
-    return shop.ship(orderId, address, Workflow.operationKey());
+    return shop.ship(orderId, address, Workflow.idempotencyKey());
   }
 }

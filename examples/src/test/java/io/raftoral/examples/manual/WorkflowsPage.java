@@ -1,6 +1,7 @@
 package io.raftoral.examples.manual;
 
 import io.raftoral.examples.manual.Fulfilment.Order;
+import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.examples.samples.Cleanup;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.ClientCall;
@@ -25,7 +26,6 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
@@ -66,21 +66,21 @@ interface WorkflowsPage {
     void commitSync();
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Part {
     public String run(int number) {
       return "part " + number;
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Report {
     public String run(String region) {
       return region;
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Reminders {
     @Replicated private int sent;
     @Replicated private boolean stopped;
@@ -100,7 +100,7 @@ interface WorkflowsPage {
       return sent;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10s")
     void remind() {}
 
     @Signal
@@ -138,20 +138,20 @@ interface WorkflowsPage {
     return copyFile("video.mp4");
   }
 
-  @SideEffect(heartbeatTimeout = "30s", retry = @Retry(attempts = 5))
+  @SideEffect(heartbeatTimeout = "30s")
   private long copyFile(String source) {
     long from = Workflow.progress().last(Long.class).orElse(0L);
     return copy(source, from, Workflow.progress()::report);
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Dispatch {
     public void run(String orderId, Parcel parcel) {
       Workflow.find(Checkout.class, orderId).signal(Checkout::shipped, parcel);
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Basket {
     @Replicated private int items;
 
@@ -182,7 +182,7 @@ interface WorkflowsPage {
     client.startJob(welcome, "welcome-" + address, address);
   }
 
-  @DistributedWorkflow(name = "ShippedCheckout", edition = 2)
+  @DistributedWorkflow(name = "ShippedCheckout", edition = 3)
   class Checkout {
     @Replicated private String parcelId = "";
 
@@ -235,7 +235,7 @@ interface WorkflowsPage {
   }
 
   @DistributedWorkflow(
-      edition = 2,
+      edition = 3,
       searchable = {"customer", "cents", "tenant"})
   class Purchase {
     @Replicated private String customer = "";
@@ -325,10 +325,7 @@ interface WorkflowsPage {
     return List.of(builder, client);
   }
 
-  @SideEffectDefaults(
-      timeout = "30s",
-      finishOnCancel = true,
-      retry = @Retry(attempts = 30, maxBackoff = "10m"))
+  @SideEffectDefaults(timeout = "30s", notOn = CardDeclinedException.class)
   interface Payments {
     @SideEffect
     String charge(String order);

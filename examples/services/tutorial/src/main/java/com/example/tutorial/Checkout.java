@@ -2,11 +2,10 @@ package com.example.tutorial;
 
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow(edition = 3)
 public class Checkout {
   public String run(String order) {
     String receipt = charge(order);
@@ -15,13 +14,13 @@ public class Checkout {
     return "shipped with " + receipt;
   }
 
-  @SideEffect(retry = @Retry(attempts = 5), timeout = "10s")
+  @SideEffect(timeout = "10s")
   private String charge(String order) {
     System.out.println("charging " + order);
     return "receipt-" + order;
   }
 
-  @SideEffect(retry = @Retry(attempts = 5), timeout = "10s")
+  @SideEffect(timeout = "10s")
   private void ship(String order) {
     System.out.println("shipping " + order);
   }

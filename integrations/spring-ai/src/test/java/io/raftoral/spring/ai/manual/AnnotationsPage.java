@@ -1,6 +1,7 @@
 package io.raftoral.spring.ai.manual;
 
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ interface AnnotationsPage {
   }
 
   interface BankClient {
-    Receipt post(Order order);
+    Receipt post(Order order, String key);
   }
 
   final class Declined extends Exception {
@@ -26,7 +27,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class TestsTheRecordedType {
     private final BankClient client;
 
@@ -43,13 +44,13 @@ interface AnnotationsPage {
       }
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10s", notOn = HttpClientErrorException.class)
     Receipt charge(Order order) {
-      return client.post(order);
+      return client.post(order, Workflow.idempotencyKey());
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class TranslatesTheException {
     private final BankClient client;
 
@@ -61,10 +62,10 @@ interface AnnotationsPage {
       return charge(order);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10s", notOn = Declined.class)
     Receipt charge(Order order) throws Declined {
       try {
-        return client.post(order);
+        return client.post(order, Workflow.idempotencyKey());
       } catch (HttpClientErrorException e) {
         throw new Declined(e.getStatusCode().value(), e.getMessage());
       }

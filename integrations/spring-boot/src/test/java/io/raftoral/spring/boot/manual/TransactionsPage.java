@@ -5,7 +5,6 @@ import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -29,7 +28,7 @@ interface TransactionsPage {
 
   void insert(Connection connection, Order order) throws SQLException;
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   public class Checkout {
     private final Transactions transactions;
 
@@ -41,7 +40,7 @@ interface TransactionsPage {
       return book(order);
     }
 
-    @SideEffect(retry = @Retry(attempts = 5, backoff = "1s"))
+    @SideEffect(timeout = "10s")
     private Receipt book(Order order) {
       return transactions.once(
           Receipt.class,
@@ -83,7 +82,7 @@ interface TransactionsPage {
     return starts;
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Booking {
     private final Transactions transactions;
     private final Payments payments;
@@ -97,7 +96,7 @@ interface TransactionsPage {
       return book(order);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10s")
     private Receipt book(Order order) {
       return transactions.once(Receipt.class, connection -> payments.pay(order));
     }

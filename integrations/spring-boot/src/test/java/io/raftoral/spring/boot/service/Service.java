@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot.service;
 
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -9,7 +10,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 @SpringBootApplication
 public class Service {
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   public static class Checkout {
     private final Bank bank; // a Spring bean, which may itself use RaftoralClient
     @Replicated private String status = "NEW";
@@ -24,9 +25,9 @@ public class Service {
       return receipt + " " + status;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10s")
     private String charge(String order) {
-      return bank.charge(order);
+      return bank.charge(order, Workflow.idempotencyKey());
     }
   }
 }
