@@ -212,7 +212,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
           return end.isDone();
         };
     playback.await(ended);
-    session.awaitEnd(id, () -> ended.getAsBoolean() || points.hasStalledFor(STALL_TIME));
+    session.awaitEndOrOperator(id, () -> ended.getAsBoolean() || points.hasStalledFor(STALL_TIME));
     return points.points();
   }
 

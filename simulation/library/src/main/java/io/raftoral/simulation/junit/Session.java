@@ -139,6 +139,7 @@ final class Session {
 
   private final Setup setup;
   private final UserErrors userErrors;
+  private final OperatorWaits operatorWaits;
   private final SimulatedWorkers workers;
   private final ExternalCalls externalCalls;
 
@@ -186,6 +187,7 @@ final class Session {
     cluster = new SimCluster(world, plan, Trace.recent(), marks, setup);
     control = new ClusterControl(cluster);
     userErrors = new UserErrors(control, settings.types);
+    operatorWaits = new OperatorWaits(control, envelopes);
     workers = new SimulatedWorkers(this, world, settings.threads, envelopes);
     settings.beforeStart.accept(cluster);
     cluster.start();
@@ -408,6 +410,30 @@ final class Session {
 
   /** Advances time until {@code done} holds. On a timeout, explains why the run has not ended. */
   void awaitEnd(String workflowId, BooleanSupplier done) {
+    if (callers.isCalledFromEffect()) {
+      awaitEndOrOperator(workflowId, done);
+      return;
+    }
+    long deadline = world.nowNanos() + WAIT_TIMEOUT.toNanos();
+    awaitEndOrOperator(
+        workflowId,
+        () -> {
+          if (done.getAsBoolean()) {
+            return true;
+          }
+          OperatorWaits.Wait wait =
+              world.nowNanos() > deadline
+                  ? operatorWaits.find(workflowId)
+                  : operatorWaits.hopeless(workflowId);
+          if (wait != null) {
+            throw new AssertionError(wait.message(), wait.cause());
+          }
+          return false;
+        });
+  }
+
+  /** Like {@link #awaitEnd}, but a step that waits for an operator does not fail the test. */
+  void awaitEndOrOperator(String workflowId, BooleanSupplier done) {
     await(
         () -> "workflow " + workflowId + " has not ended",
         () -> userErrors.unfinished(workflowId),
@@ -588,6 +614,10 @@ final class Session {
     }
   }
 
+  OperatorWaits operatorWaits() {
+    return operatorWaits;
+  }
+
   UserErrors userErrors() {
     return userErrors;
   }
@@ -670,13 +700,17 @@ final class Session {
 
     @Override
     public EngineConfig config(int node, SimRandom random) {
+      List<WorkflowInterceptor> allInterceptors = new ArrayList<>(interceptors);
+      if (operatorWaits.watches(typesOf(node))) {
+        allInterceptors.add(operatorWaits);
+      }
       EngineConfig config =
           engineConfig.apply(
               EngineConfig.of("simulated", "n" + node, SimCluster.GROUP)
                   .withSharing(
                       new EngineConfig.Sharing(
                           everyNode, new Holder(node, ++generations), electionMs, Set.of()))
-                  .withInterceptors(interceptors)
+                  .withInterceptors(allInterceptors)
                   .withEnvelopes(envelopes));
       initialFormat = Math.min(initialFormat, config.format());
       return config;
@@ -723,6 +757,9 @@ final class Session {
     public void recordWritten(
         int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
       effectCrashes.written(node, key, value);
+      if (value != null) {
+        operatorWaits.recordWritten(key, value);
+      }
       if (effectArguments != null && value != null) {
         effectArguments.recordWritten(key, value);
       }

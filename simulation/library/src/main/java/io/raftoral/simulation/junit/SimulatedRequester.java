@@ -2,6 +2,7 @@ package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.workflow.SimWorker;
+import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.Requester;
@@ -151,9 +152,24 @@ final class SimulatedRequester implements Requester {
         session.runFor(RETRY_DELAY, () -> false);
       }
       if (session.nowMs() >= untilMs) {
-        return new Answer.StillRunning();
+        return timedOut(wait);
       }
     }
+  }
+
+  /** Ends a wait at its deadline. A test may go on to act as the operator for whom a step waits. */
+  private Answer timedOut(Request.Wait wait) {
+    OperatorWaits waits = cluster.session().operatorWaits();
+    OperatorWaits.Wait step =
+        wait instanceof Request.AwaitEnd end ? waits.find(end.workflowId()) : null;
+    if (step == null) {
+      return new Answer.StillRunning();
+    }
+    // awaitResult() gives up only if there is a problem.
+    StillRunningException timeout =
+        new StillRunningException(step.message(), waits.areAllRunsPassive() ? step.message() : "");
+    timeout.initCause(step.cause());
+    throw timeout;
   }
 
   private CompletableFuture<Answer> serve(int node, Request request, Duration timeout) {
