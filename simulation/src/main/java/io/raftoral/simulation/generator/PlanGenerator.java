@@ -98,8 +98,13 @@ public final class PlanGenerator {
     SimPlan plan = generateInEdition1(seed, profile, nodes);
     return plan.workload().workflows() == 0
         ? plan
-        : plan.withWorkload(
-            plan.workload().withEdition(SimRandom.named(seed, "plan.edition").pick(1, 2)));
+        : plan.withWorkload(plan.workload().withEdition(edition(seed)));
+  }
+
+  /** Half of the plans have edition 1, because only that can use both schedulers. */
+  private static int edition(long seed) {
+    SimRandom random = SimRandom.named(seed, "plan.edition");
+    return random.pick(true, false) ? 1 : random.pick(2, 3, 3);
   }
 
   private static SimPlan generateInEdition1(long seed, Profile profile, int nodes) {

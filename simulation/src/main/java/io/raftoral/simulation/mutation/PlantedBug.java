@@ -586,6 +586,14 @@ public enum PlantedBug {
   EDITION_2_STARTS_TOO_EARLY(
       "edition 2 code gets an edition 1 run in a new cluster",
       new Returns(Names.CLUSTER + "EditionRollout", "isPending", 0)),
+  ROLLBACK_CHANGES_KEYS(
+      "the retries of an edition 3 run get new idempotency keys after a rollback to older code",
+      Profile.DEPLOY,
+      new CallAnswers(Names.OPERATION + "EffectCall", "keyScope", "has", 0)),
+  OPEN_RUNS_KEEP_CHANGING_KEYS(
+      "edition 3 code gives each retry of an older run a new idempotency key",
+      Profile.DEPLOY,
+      new CallAnswers(Names.OPERATION + "EffectCall", "keyScope", "isIn", 0)),
 
   // The memory budget.
   EVICTED_RUN_MISSES_ITS_TIMER(

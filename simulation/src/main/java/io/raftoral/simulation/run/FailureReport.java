@@ -44,7 +44,7 @@ public final class FailureReport {
           + " (profile "
           + plan.profile()
           + (owners == null ? "" : ", owners " + owners)
-          + (plan.workload().edition() == 2 ? ", edition 2" : "")
+          + (plan.workload().edition() > 1 ? ", edition " + plan.workload().edition() : "")
           + ", "
           + plan.nodes()
           + " nodes): "

@@ -52,8 +52,14 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
           case BOOTSTRAP, SLOW -> EnumSet.noneOf(Mark.class);
           case SERVER -> common(Mark.CONFIGURATION_CHANGED, Mark.NODE_BACK_AFTER_DATA_LOSS);
           case WORKFLOW -> EnumSet.range(Mark.ENGINE_ACTIVATED, Mark.SCHEDULE_TIME_MISSED);
-          case UPGRADE, DEPLOY ->
+          case UPGRADE ->
               common(Mark.FORMAT_RAISED, Mark.EFFECT_INTERRUPTED, Mark.DEADLINES_CHECKED);
+          case DEPLOY ->
+              common(
+                  Mark.FORMAT_RAISED,
+                  Mark.EFFECT_INTERRUPTED,
+                  Mark.ATTEMPT_REPEATED_IN_ANOTHER_EDITION,
+                  Mark.DEADLINES_CHECKED);
           case OWNERS ->
               common(
                   Mark.SLOTS_REVOKED,
@@ -93,7 +99,7 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
         };
     if (marks.contains(Mark.DEADLINES_CHECKED)) {
       // The profile runs workflows.
-      marks.addAll(List.of(Mark.EDITION_1_RUN, Mark.EDITION_2_RUN));
+      marks.addAll(List.of(Mark.EDITION_1_RUN, Mark.EDITION_2_RUN, Mark.EDITION_3_RUN));
     }
     if (profile == Profile.WORKFLOW) {
       // Its queues are too short; the queues profile requires these marks.

@@ -88,6 +88,7 @@ final class BackupCheck {
   private void replayRuns(SimRuntime runtime, WatchCheck watches) {
     WorkflowType<?, ?> type =
         OperatedWorkflow.type(
+            new StepOptions(edition),
             effect -> {
               require(false, "a replay to execute no side effect", effect);
               return "";

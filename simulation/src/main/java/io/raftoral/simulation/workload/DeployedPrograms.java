@@ -1,9 +1,13 @@
 package io.raftoral.simulation.workload;
 
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import java.net.ConnectException;
 import java.util.List;
 
 /**
@@ -25,7 +29,10 @@ final class DeployedPrograms {
   /** Observes the programs, and performs their side effects. */
   interface Observer {
     /** Runs a side effect, which takes some time. */
-    void call(String workflowId, String effect) throws InterruptedException;
+    void call(EffectContext effect) throws InterruptedException, ConnectException;
+
+    /** Adds the options that this build writes. */
+    Effect<Boolean> withOptions(Effect<Boolean> effect);
 
     /** A replica whose earlier steps are committed has continued without the marked step. */
     void skippedFee(String workflowId);
@@ -98,15 +105,12 @@ final class DeployedPrograms {
   }
 
   private static void call(WorkflowContext context, String effect, Observer observer) {
-    context
-        .sideEffect(
-            effect,
-            Boolean.class,
-            call -> {
-              observer.call(call.workflowId(), effect);
-              return true;
-            })
-        .call();
+    EffectBody<Boolean> body =
+        call -> {
+          observer.call(call);
+          return true;
+        };
+    observer.withOptions(context.sideEffect(effect, Boolean.class, body)).call();
   }
 
   private static String parent(WorkflowContext context, String input) {

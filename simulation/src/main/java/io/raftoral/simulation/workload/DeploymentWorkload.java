@@ -8,12 +8,15 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  *       run.
  *   <li>No run fails, and a replica blocks only when a complete rollout is rolled back.
  * </ul>
+ *
+ * <p>The new build may also have a later edition. If that is 3, the steps fail at times, and the
+ * new build omits the options that the old one needs for its retries.
  */
 final class DeploymentWorkload {
   private static final String PREFIX = "deploy-";
@@ -52,6 +58,10 @@ final class DeploymentWorkload {
   private static final long HOLD_NANOS = 2_000_000_000L;
 
   private static final double REVERSAL_CHANCE = 0.2;
+  private static final double FAIL_CHANCE = 0.4;
+
+  /** Keeps the backoffs short. */
+  private static final int MAX_FAILURES = 2;
 
   /** Which builds the members have announced. */
   private enum Phase {
@@ -63,6 +73,7 @@ final class DeploymentWorkload {
   private final World world;
   private final WorkflowCluster cluster;
   private final SimRandom random;
+  private final KeyRules keys;
   private final int oldEdition;
   private final int newEdition;
 
@@ -80,9 +91,11 @@ final class DeploymentWorkload {
   private boolean rollingForward = true;
   private boolean healed;
 
-  DeploymentWorkload(World world, WorkflowCluster cluster, int edition) {
+  DeploymentWorkload(World world, WorkflowCluster cluster, KeyRules keys, int edition) {
+    this.keys = keys;
     newEdition = edition;
-    oldEdition = world.random("old edition").pick(1, edition);
+    SimRandom editions = world.random("old edition");
+    oldEdition = edition == 3 ? editions.pick(1, 2, 2, 2, 3) : editions.pick(1, edition);
     this.world = world;
     this.cluster = cluster;
     random = world.random("deployments");
@@ -153,17 +166,28 @@ final class DeploymentWorkload {
   /** The types of a process that starts now. */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     boolean isOld = !nodesWithNewBuild.contains(node);
+    StepOptions options = new StepOptions(isOld ? oldEdition : newEdition);
+    boolean retries = new StepOptions(newEdition).hasSafeDefaults();
     return DeployedPrograms.build(
-        nodesWithNewBuild.contains(node),
-        nodesWithNewBuild.contains(node) ? newEdition : oldEdition,
+        !isOld,
+        options.edition(),
         new DeployedPrograms.Observer() {
           @Override
-          public void call(String workflowId, String effect) throws InterruptedException {
-            Run run = runs.get(workflowId);
-            if (run != null && effect.equals(DeployedPrograms.FEE)) {
+          public void call(EffectContext effect) throws InterruptedException, ConnectException {
+            keys.checkWithoutTimeouts(effect, node, options);
+            Run run = runs.get(effect.workflowId());
+            if (run != null && effect.effect().equals(DeployedPrograms.FEE)) {
               run.onFee(node);
             }
             runtime.sleep(random.exponential(healed ? POLL_NANOS : EFFECT_NANOS));
+            if (retries && effect.attempt() <= MAX_FAILURES && random.chance(FAIL_CHANCE)) {
+              throw new ConnectException("refused");
+            }
+          }
+
+          @Override
+          public Effect<Boolean> withOptions(Effect<Boolean> effect) {
+            return retries ? options.asInEdition3(effect) : effect;
           }
 
           @Override

@@ -4,10 +4,11 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
-import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,10 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Checks that each new run gets the edition that the deployed code declares. */
 final class EditionRules {
+  private static final List<Mark> MARKS =
+      List.of(Mark.EDITION_1_RUN, Mark.EDITION_2_RUN, Mark.EDITION_3_RUN);
+
   private final ReferenceState.Rule rule;
   private final Marks marks;
 
@@ -45,26 +48,30 @@ final class EditionRules {
   void checkNewRun(ReferenceState.Step step, RunInfo run) {
     int edition = run.rules().edition();
     editionByRun.put(run.run(), edition);
-    marks.hit(edition == 2 ? Mark.EDITION_2_RUN : Mark.EDITION_1_RUN);
+    marks.hit(MARKS.get(edition - 1));
     int expected = expectedEdition(step, run);
     rule.require(edition == expected, "a run of edition " + expected, run);
-    rule.require(edition == 1 || run.cooperative(), "edition 2 to be cooperative", run);
+    rule.require(edition == 1 || run.cooperative(), "only edition 1 to use threads", run);
+  }
+
+  int editionOf(long run) {
+    return Objects.requireNonNull(editionByRun.get(run));
   }
 
   private int expectedEdition(ReferenceState.Step step, RunInfo run) {
     if (step.command() instanceof Command.Restart restart
         && run.lineage().restartOf() == restart.sourceRun()
         && restart.prefixes().stream().anyMatch(prefix -> !prefix.outcomes().isEmpty())) {
-      return Objects.requireNonNull(editionByRun.get(restart.sourceRun()));
+      return editionOf(restart.sourceRun());
     }
     TypeVersion type = new TypeVersion(run.type(), run.version());
     Set<Integer> editions = declared.getOrDefault(type, Set.of());
     if (editions.size() == 1) {
       return editions.iterator().next();
     }
-    // During a migration, all members that have the type must have announced edition 2.
+    // During a migration, a run gets the oldest edition that a member with the type has announced.
     ConfState members = step.meta().applied().confState();
-    Set<Boolean> announced =
+    int announced =
         step.state().nodes().stream()
             .filter(node -> node.types().contains(type))
             .filter(
@@ -72,10 +79,20 @@ final class EditionRules {
                     members.voters().contains(node.node())
                         || members.votersOutgoing().contains(node.node())
                         || members.learners().contains(node.node()))
-            .map(node -> node.announcement().has(TypeTrait.EDITION_2, type))
-            .collect(Collectors.toSet());
-    return FormatFeature.EDITIONS.isIn(step.meta().format()) && announced.equals(Set.of(true))
-        ? 2
-        : 1;
+            .mapToInt(node -> announcedEdition(node.announcement(), type))
+            .min()
+            .orElse(1);
+    return Math.min(announced, newestIn(step.meta().format()));
+  }
+
+  private static int announcedEdition(Announcement announcement, TypeVersion type) {
+    return announcement.has(TypeTrait.EDITION_3, type)
+        ? 3
+        : announcement.has(TypeTrait.EDITION_2, type) ? 2 : 1;
+  }
+
+  /** Returns the newest edition of the release that introduced a format. */
+  static int newestIn(int format) {
+    return format >= Format.NINTH ? 3 : format >= Format.SIXTH ? 2 : 1;
   }
 }

@@ -92,11 +92,11 @@ final class EffectLedger {
 
     /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
     boolean answered(long run, Place place, String value) {
-      return answers.contains(answer(run, place.branch() + place.position(), value));
+      return answers.contains(answer(run, place, value));
     }
 
-    private static String answer(long run, String place, Object value) {
-      return run + "/" + place + "/" + value;
+    private static String answer(long run, Place place, Object value) {
+      return run + "/" + place.branch() + place.position() + "/" + value;
     }
   }
 
@@ -224,16 +224,14 @@ final class EffectLedger {
    * @param shown a hash of all values that the workflow has observed so far
    */
   Call begin(EffectContext effect, int node, boolean once, long shown) {
-    // The key ends in /run/branch.position; what comes before may hold anything.
-    String[] key = effect.idempotencyKey().split("/", -1);
-    long run = Long.parseLong(key[key.length - 2]);
-    Place place = place(key[key.length - 1]);
+    long run = runOf(effect);
+    Place place = placeOf(effect);
     long last = journals.lastPosition(run, place.branch());
     Call call = new Call(effect, node, run, place, shown, world.nowNanos(), leasesHold ? last : 0);
     calls++;
     boolean contextIsCorrect =
         effect.node().equals("n" + node)
-            && effect.operationKey().equals(effect.idempotencyKey()) == (effect.attempt() == 1);
+            && effect.operationKey().equals(effect.attemptKey()) == (effect.attempt() == 1);
     if (!contextIsCorrect) {
       cluster.violated(
           Invariant.I9_JOURNAL,
@@ -273,7 +271,7 @@ final class EffectLedger {
               + version.getValue(),
           "" + call);
     }
-    if (once && !atMostOnceKeys.add(effect.idempotencyKey())) {
+    if (once && !atMostOnceKeys.add(effect.attemptKey())) {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
@@ -461,7 +459,7 @@ final class EffectLedger {
   /** Performs an effect, and returns its unique result. */
   long happened(EffectContext effect) {
     long value = fresh();
-    if (ruledOut.contains(effect.idempotencyKey())) {
+    if (ruledOut.contains(effect.attemptKey())) {
       throw new IllegalStateException("the world was told to refuse this");
     }
     answered(effect, value);
@@ -469,31 +467,28 @@ final class EffectLedger {
   }
 
   private void answered(EffectContext effect, long value) {
-    String[] key = effect.idempotencyKey().split("/", -1);
-    seen(effect.workflowId())
-        .answers()
-        .add(Seen.answer(Long.parseLong(key[key.length - 2]), key[key.length - 1], value));
-    outcomes.put(effect.idempotencyKey(), value);
+    seen(effect.workflowId()).answers().add(Seen.answer(runOf(effect), placeOf(effect), value));
+    outcomes.put(effect.attemptKey(), value);
     values.add(value);
   }
 
   /** Verifies the outcome of an at-most-once effect. An interrupted one may still have happened. */
   Verified<Long> verifyOutcome(EffectContext effect, SimRandom random) {
-    Long known = outcomes.get(effect.idempotencyKey());
+    Long known = outcomes.get(effect.attemptKey());
     if (known != null) {
       return Verified.happened(known);
     }
-    if (ruledOut.contains(effect.idempotencyKey())) {
+    if (ruledOut.contains(effect.attemptKey())) {
       return Verified.ruledOut();
     }
     if (random.chance(0.2)) {
       return Verified.unknown();
     }
-    boolean begun = !atMostOnceKeys.add(effect.idempotencyKey());
+    boolean begun = !atMostOnceKeys.add(effect.attemptKey());
     if (begun && random.chance(0.5)) {
       return Verified.happened(happened(effect));
     }
-    ruledOut.add(effect.idempotencyKey());
+    ruledOut.add(effect.attemptKey());
     return Verified.ruledOut();
   }
 
@@ -530,7 +525,14 @@ final class EffectLedger {
     interruptedCalls += before - running.size();
   }
 
-  private static Place place(String text) {
+  /** An attempt's key ends in /run/branch.position; what comes before may hold anything. */
+  static long runOf(EffectContext effect) {
+    String[] key = effect.attemptKey().split("/", -1);
+    return Long.parseLong(key[key.length - 2]);
+  }
+
+  private static Place placeOf(EffectContext effect) {
+    String text = effect.attemptKey().substring(effect.attemptKey().lastIndexOf('/') + 1);
     int at = text.lastIndexOf('.') + 1;
     return new Place(text.substring(0, at), Long.parseLong(text.substring(at)));
   }

@@ -8,6 +8,7 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Report;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.workflow.base.EditionFeature;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -81,6 +82,7 @@ final class JournalChecks {
     return cooperativeRuns;
   }
 
+  /** The runs of edition 2 or a later one. */
   Set<Long> edition2Runs() {
     return edition2Runs;
   }
@@ -93,7 +95,7 @@ final class JournalChecks {
   void runWritten(long run, byte[] info) {
     try {
       WorkflowProto.RunInfo parsed = WorkflowProto.RunInfo.parseFrom(info);
-      if (parsed.getEdition() == 2) {
+      if (EditionFeature.MESSAGES_BEFORE_RESUMING.isIn(parsed.getEdition())) {
         edition2Runs.add(run);
       }
       if (parsed.getCooperative()) {

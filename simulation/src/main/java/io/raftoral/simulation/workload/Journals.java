@@ -79,6 +79,7 @@ final class Journals {
         .anyMatch(entry -> entry.position() == place.position() && STOPS.contains(entry.kind()));
   }
 
+  /** Whether the run has the message order of edition 2, which later editions keep. */
   boolean isEdition2() {
     return edition2;
   }

@@ -48,26 +48,31 @@ final class LongTaskProgram {
 
   private LongTaskProgram() {}
 
-  static Long run(WorkflowContext context, String program) {
+  static Long run(WorkflowContext context, String program, StepOptions options) {
     Kind kind = Kind.valueOf(program.substring(PREFIX.length()));
     if (kind == Kind.LIMITED) {
       var _ =
           context.all(
-              List.<Callable<Long>>of(() -> call(context, kind), () -> keepQueueBusy(context)));
+              List.<Callable<Long>>of(
+                  () -> call(context, kind, options), () -> keepQueueBusy(context, options)));
       return 0L;
     }
-    return call(context, kind);
+    return call(context, kind, options);
   }
 
-  private static Long keepQueueBusy(WorkflowContext context) {
+  private static Long keepQueueBusy(WorkflowContext context, StepOptions options) {
     for (int i = 0; i < 30; i++) {
-      var _ = context.sideEffect("use-permit", Long.class, _ -> 0L).withLimit(QUEUE).call();
+      var _ =
+          options
+              .shortest(context.sideEffect("use-permit", Long.class, _ -> 0L))
+              .withLimit(QUEUE)
+              .call();
       context.sleep(Duration.ofMillis(50));
     }
     return 0L;
   }
 
-  private static Long call(WorkflowContext context, Kind kind) {
+  private static Long call(WorkflowContext context, Kind kind, StepOptions options) {
     Effect<String> task = context.task(kind.type(), new Input(context.workflowId()));
     task =
         switch (kind) {
@@ -82,7 +87,9 @@ final class LongTaskProgram {
         throw new IllegalStateException("task " + kind + " has the result of another one");
       }
     } catch (WorkflowCancelledException cancelled) {
-      var _ = context.shielded(() -> context.sideEffect(COMPENSATION, Long.class, _ -> 0L).call());
+      var _ =
+          context.shielded(
+              () -> options.shortest(context.sideEffect(COMPENSATION, Long.class, _ -> 0L)).call());
       throw cancelled;
     } catch (OutcomeUnknownException unknown) {
       if (kind != Kind.ONCE && kind != Kind.DECLINED) {

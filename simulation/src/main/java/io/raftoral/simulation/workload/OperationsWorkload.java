@@ -435,6 +435,7 @@ public final class OperationsWorkload implements EngineWorkload {
     running.put(node, new NodeProcess(runtime, divergences));
     WorkflowType<?, ?> type =
         OperatedWorkflow.type(
+            new StepOptions(edition),
             effect -> {
               if (effect.effect().equals(OperatedWorkflow.Action.EFFECT_ONCE.name())
                   && !atMostOnceKeys.add(effect.idempotencyKey())) {

@@ -116,6 +116,9 @@ final class Program {
     Verified<Long> verify(EffectContext effect) throws Exception;
 
     long fresh();
+
+    /** Returns the options of this process's code. */
+    StepOptions options();
   }
 
   /** Thrown by the {@code !} operation, and for rejected updates. */

@@ -9,6 +9,7 @@ import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.ReplicatedMap;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
@@ -62,7 +63,7 @@ final class ProgramRun {
     }
     outside.begins(context.workflowId(), context.headers());
     if (program.startsWith(TaskProgram.PREFIX)) {
-      return TaskProgram.run(context, program);
+      return TaskProgram.run(context, program, outside.options());
     }
     if (program.startsWith(FamilyWorkload.PROGRAM)) {
       return FamilyWorkload.run(context, Program.type(version, outside), program);
@@ -132,7 +133,7 @@ final class ProgramRun {
         case 't' -> context.sleep(Program.shortSleep(i));
         case 'T' -> context.sleep(Program.LONG_SLEEP);
         case 'k' -> context.commit();
-        case 'l' -> see(outcome(effect("again", false).withNoOp(outside::takenOver)));
+        case 'l' -> see(outcome(limited("again", false).withNoOp(outside::takenOver)));
         case 'e' ->
             see(
                 outcome(
@@ -145,22 +146,28 @@ final class ProgramRun {
                     effect(Program.IN_STEPS, true)
                         .withRetry(Program.RETRY)
                         .withHeartbeatTimeout(Program.SILENCE)));
-        case 'm' -> see(outcome(effect("once", false).withDelivery(Delivery.AT_MOST_ONCE)));
-        case 'r' -> see(outcome(effect("again", true).withRetry(Program.RETRY)));
+        case 'm' -> see(outcome(limited("once", false).withDelivery(Delivery.AT_MOST_ONCE)));
+        case 'r' -> see(outcome(limited("again", true).withRetry(Program.RETRY)));
         case 'R' ->
             see(
                 outcome(
-                    effect("once", true)
+                    limited("once", true)
                         .withDelivery(Delivery.AT_MOST_ONCE)
                         .withRetry(Program.RETRY_NOT_EXECUTED)));
+        // Edition 3 also verifies the exceptions of a body.
         case 'V' ->
             see(
                 outcome(
-                    effect("once", false)
+                    limited("once", outside.options().hasSafeDefaults())
                         .withDelivery(Delivery.AT_MOST_ONCE)
                         .withRetry(Program.RETRY_NOT_EXECUTED)
                         .withVerify(outside::verify)));
-        case 'x' -> see(outcome(effect(Program.TIMED, false).withTimeout(Program.TIMEOUT)));
+        case 'x' ->
+            see(
+                outcome(
+                    effect(Program.TIMED, false)
+                        .withTimeout(Program.TIMEOUT)
+                        .withRetry(RetryPolicy.NONE)));
         case 's' ->
             see(
                 context
@@ -247,7 +254,7 @@ final class ProgramRun {
 
   /** A compensation must behave the same with and without a shield of its own. */
   private void compensate() {
-    Effect<Long> undo = effect(Program.UNDO, false);
+    Effect<Long> undo = limited(Program.UNDO, false);
     see(step % 2 == 0 ? outcome(undo) : context.shielded(() -> outcome(undo)));
   }
 
@@ -266,6 +273,14 @@ final class ProgramRun {
     } catch (WorkflowFailedException failed) {
       return Program.FAILED;
     }
+  }
+
+  /** Returns an effect that needs no time limit, unless the edition requires one. */
+  private Effect<Long> limited(String name, boolean mayFail) {
+    Effect<Long> effect = effect(name, mayFail);
+    return step % 3 == 0
+        ? outside.options().interruptible(effect)
+        : outside.options().shortest(effect);
   }
 
   private Effect<Long> effect(String name, boolean mayFail) {

@@ -134,9 +134,10 @@ public final class RandomWorkflows implements EngineWorkload {
   /** Whether this is the {@code queues} profile. */
   private final boolean isQueuesProfile;
 
-  /** Whether the plan asks for edition 2, owners or queues, which older formats lack. */
+  /** Whether the plan asks for an edition, owners or queues, which older formats lack. */
   private final boolean needsNewestFormat;
 
+  private final KeyRules keys;
   private final NodeCapabilities capabilities;
   private final MemoryPressure memory;
   private final PoisonEffects poison;
@@ -180,10 +181,11 @@ public final class RandomWorkflows implements EngineWorkload {
     int edition = plan.workload().edition();
     this.isOwnersProfile = profile == Profile.OWNERS;
     this.isQueuesProfile = profile == Profile.QUEUES;
+    this.keys = new KeyRules(cluster, marks, reference.editions());
     this.deployments =
-        profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster, edition) : null;
+        profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster, keys, edition) : null;
     this.needsNewestFormat =
-        edition == 2
+        edition > 1
             || deployments != null
             || isOwnersProfile
             || isQueuesProfile
@@ -599,9 +601,9 @@ public final class RandomWorkflows implements EngineWorkload {
             : Scheduling.THREADS;
     List<WorkflowType<?, ?>> types = new ArrayList<>();
     int edition = upgrade.edition(node);
-    for (WorkflowType<?, ?> type : programTypes(node, runtime)) {
+    for (WorkflowType<?, ?> type : programTypes(node, runtime, edition)) {
       if (type.name().equals(Program.TYPE)) {
-        types.add(edition == 2 ? type.withEdition(2) : type.withScheduling(scheduling));
+        types.add(edition > 1 ? type.withEdition(edition) : type.withScheduling(scheduling));
       } else {
         types.add(type);
       }
@@ -612,8 +614,8 @@ public final class RandomWorkflows implements EngineWorkload {
     return reference.editions().register(types);
   }
 
-  private List<WorkflowType<?, ?>> programTypes(int node, SimRuntime runtime) {
-    Outside outside = new Outside(node, runtime);
+  private List<WorkflowType<?, ?>> programTypes(int node, SimRuntime runtime, int edition) {
+    Outside outside = new Outside(node, runtime, new StepOptions(edition));
     WorkflowType<?, ?> old = Program.type(1, outside);
     if (deployments != null) {
       List<WorkflowType<?, ?>> types = new ArrayList<>(deployments.types(node, runtime));
@@ -830,10 +832,17 @@ public final class RandomWorkflows implements EngineWorkload {
   private final class Outside implements Program.Outside {
     private final int node;
     private final SimRuntime runtime;
+    private final StepOptions options;
 
-    private Outside(int node, SimRuntime runtime) {
+    private Outside(int node, SimRuntime runtime, StepOptions options) {
       this.node = node;
       this.runtime = runtime;
+      this.options = options;
+    }
+
+    @Override
+    public StepOptions options() {
+      return options;
     }
 
     @Override
@@ -857,11 +866,12 @@ public final class RandomWorkflows implements EngineWorkload {
             "" + effect);
       }
       EffectLedger.Call call = ledger.begin(effect, node, once, inputHash);
+      keys.check(effect, node, once, options);
       if (queueObserver != null && QueuedWork.isQueued(effect.workflowId())) {
         queueObserver.effectBegins(node, ledger.limitedOn(node));
       }
       cluster.traceWorkflow(
-          node, "effect " + effect.effect() + " of " + effect.idempotencyKey() + " begins");
+          node, "effect " + effect.effect() + " of " + effect.attemptKey() + " begins");
       try {
         work(effect);
       } catch (InterruptedException interrupted) {

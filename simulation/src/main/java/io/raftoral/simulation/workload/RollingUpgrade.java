@@ -13,7 +13,6 @@ import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -101,8 +100,8 @@ final class RollingUpgrade {
     this.random = world.random("announcements");
     SimRandom releases = world.random("older release");
     Release drawn = OLDER.get((int) releases.between(0, OLDER.size() - 1));
-    // Most older releases cannot leave open runs of edition 2.
-    this.olderRelease = edition == 2 && releases.chance(0.5) ? OLDER.getLast() : drawn;
+    // Most older releases cannot leave open runs of a later edition.
+    this.olderRelease = edition > 1 && releases.chance(0.5) ? OLDER.getLast() : drawn;
   }
 
   /** Schedules each node's restart with the next release, at a random time. */
@@ -142,15 +141,13 @@ final class RollingUpgrade {
   }
 
   /**
-   * Returns the edition that a node's new process declares. If the older release has no editions,
+   * Returns the edition that a node's new process declares. If the older release lacks the plan's,
    * the code migrates with the upgrade, unless a member has never been up.
    */
   int edition(int node) {
-    return !isPlanned()
-            || FormatFeature.EDITIONS.isIn(olderRelease.format())
-            || hasNext(node) && isKnown()
+    return !isPlanned() || hasNext(node) && isKnown()
         ? edition
-        : 1;
+        : Math.min(edition, EditionRules.newestIn(olderRelease.format()));
   }
 
   /** A node is about to apply these entries. */
@@ -277,8 +274,8 @@ final class RollingUpgrade {
     if (engine.views().nodes().contains(announcement)) {
       announcedNodes.add(node);
       upToDateNodes.add(node);
-      if (edition == 2 && IntStream.rangeClosed(1, cluster.nodes()).anyMatch(cluster::isRetired)) {
-        // As a production node does. Edition 2 would otherwise wait for a member that was lost
+      if (edition > 1 && IntStream.rangeClosed(1, cluster.nodes()).anyMatch(cluster::isRetired)) {
+        // As a production node does. The edition would otherwise wait for a member that was lost
         // before it announced its format.
         var _ = engine.raiseFormatIfNew();
       }

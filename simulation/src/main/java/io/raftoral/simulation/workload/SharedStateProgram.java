@@ -26,6 +26,7 @@ final class SharedStateProgram {
 
   private final WorkflowContext context;
   private final Environment environment;
+  private final StepOptions options;
   private final ReplicatedVar<Long> published;
   private long hash;
 
@@ -43,7 +44,9 @@ final class SharedStateProgram {
     void violated(String expected);
   }
 
-  SharedStateProgram(WorkflowContext context, Environment environment, long seed) {
+  SharedStateProgram(
+      WorkflowContext context, Environment environment, StepOptions options, long seed) {
+    this.options = options;
     this.context = context;
     this.environment = environment;
     published = context.replicated("hash", Long.class, 0L);
@@ -168,7 +171,9 @@ final class SharedStateProgram {
     boolean once = draw(handler, 3) == 0;
     long identity = hash;
     Effect<Long> effect =
-        context.sideEffect("shared", Long.class, call -> environment.call(call, identity, once));
+        options.shortest(
+            context.sideEffect(
+                "shared", Long.class, call -> environment.call(call, identity, once)));
     try {
       return record(
           handler,

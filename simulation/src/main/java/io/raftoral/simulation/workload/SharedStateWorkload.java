@@ -64,10 +64,11 @@ final class SharedStateWorkload {
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime, int edition) {
     SharedStateProgram.Environment environment = new NodeEnvironment(node, runtime);
     WorkflowCode<Long, Long> code =
-        (context, input) -> new SharedStateProgram(context, environment, input).run();
+        (context, input) ->
+            new SharedStateProgram(context, environment, new StepOptions(edition), input).run();
     WorkflowType<Long, Long> first = WorkflowType.of(TYPE, 1, Long.class, Long.class, code);
     return List.of(
-        edition == 2 ? first.withEdition(2) : first.withScheduling(Scheduling.COOPERATIVE),
+        edition > 1 ? first.withEdition(edition) : first.withScheduling(Scheduling.COOPERATIVE),
         WorkflowType.of(TYPE, 2, Long.class, Long.class, code).withScheduling(Scheduling.THREADS));
   }
 

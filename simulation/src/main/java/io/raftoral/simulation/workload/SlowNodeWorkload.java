@@ -183,6 +183,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
 
   @Override
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+    StepOptions options = new StepOptions(plan.workload().edition());
     List<WorkflowType<?, ?>> types = new ArrayList<>();
     types.add(
         WorkflowType.of(
@@ -191,13 +192,14 @@ public final class SlowNodeWorkload implements EngineWorkload {
             Long.class,
             Long.class,
             (context, _) -> {
-              context
-                  .sideEffect("reserve", Long.class, _ -> reserve(node, runtime))
+              options
+                  .shortest(context.sideEffect("reserve", Long.class, _ -> reserve(node, runtime)))
                   .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
                   .call();
-              return context
-                  .sideEffect(
-                      "charge", Long.class, call -> charge(node, runtime, call.workflowId()))
+              return options
+                  .shortest(
+                      context.sideEffect(
+                          "charge", Long.class, call -> charge(node, runtime, call.workflowId())))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call();
             }));

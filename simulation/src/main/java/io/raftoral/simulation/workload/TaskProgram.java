@@ -63,9 +63,9 @@ final class TaskProgram {
   private TaskProgram() {}
 
   /** The workflow code. */
-  static Long run(WorkflowContext context, String program) {
+  static Long run(WorkflowContext context, String program, StepOptions options) {
     if (program.startsWith(LongTaskProgram.PREFIX)) {
-      return LongTaskProgram.run(context, program);
+      return LongTaskProgram.run(context, program, options);
     }
     for (int i = PREFIX.length(); i < program.length(); i++) {
       String step = context.workflowId() + "/" + i;

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.workload;
 
 import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
@@ -11,6 +12,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The workflow of {@link WakeupWorkload}. It waits for one event, and reports through side effects
@@ -28,6 +30,9 @@ final class WaitingWorkflow {
 
   /** The side effect that fails at its first attempt. */
   static final String UNRELIABLE = "unreliable";
+
+  /** The side effect that always fails. */
+  static final String DECLINED = "declined";
 
   /** What the client does to end a wait. */
   enum Trigger {
@@ -58,7 +63,7 @@ final class WaitingWorkflow {
     }
   }
 
-  /** A kind of wait, with its documented endings in editions 1 and 2. */
+  /** A kind of wait, with its documented endings in edition 1 and in later ones. */
   enum Wait {
     TIMER(Trigger.NONE, Ending.RESUMES),
     BACKOFF(Trigger.NONE, Ending.RESUMES),
@@ -73,64 +78,73 @@ final class WaitingWorkflow {
     FAILING_HANDLER(Trigger.SIGNAL, Ending.FAILS, Ending.RESUMES),
     UNFINISHED_HANDLER(Trigger.SIGNAL, Ending.SKIPS, Ending.RESUMES),
     CHILD_OF_CANCELLED_BRANCH(Trigger.NONE, Ending.RESUMES, Ending.SKIPS),
-    REUSED_CHILD_ID(Trigger.NONE, Ending.RESUMES, Ending.SKIPS);
+    REUSED_CHILD_ID(Trigger.NONE, Ending.RESUMES, Ending.SKIPS),
+    DEFAULT_BACKOFF(Trigger.NONE, Ending.RESUMES),
+    BUSINESS_FAILURE(Trigger.NONE, Ending.FAILS);
 
     final Trigger trigger;
     private final Ending edition1;
-    private final Ending edition2;
+    private final Ending later;
 
     Wait(Trigger trigger, Ending both) {
       this(trigger, both, both);
     }
 
-    Wait(Trigger trigger, Ending edition1, Ending edition2) {
+    Wait(Trigger trigger, Ending edition1, Ending later) {
       this.trigger = trigger;
       this.edition1 = edition1;
-      this.edition2 = edition2;
+      this.later = later;
     }
 
     Ending endingIn(int edition) {
-      return edition == 2 ? edition2 : edition1;
+      return edition == 1 ? edition1 : later;
+    }
+
+    /** Returns the waits that code with these options can have. */
+    static Wait[] with(StepOptions options) {
+      return Stream.of(values())
+          .filter(
+              wait ->
+                  options.hasSafeDefaults()
+                      || (wait != DEFAULT_BACKOFF && wait != BUSINESS_FAILURE))
+          .toArray(Wait[]::new);
     }
   }
 
   record Input(Wait kind, long waitMs) {}
 
   private final WorkflowContext context;
+  private final StepOptions options;
   private final EffectBody<Long> service;
   private final Duration duration;
   private boolean notified;
 
-  private WaitingWorkflow(WorkflowContext context, EffectBody<Long> service, long waitMs) {
+  private WaitingWorkflow(
+      WorkflowContext context, StepOptions options, EffectBody<Long> service, long waitMs) {
     this.context = context;
+    this.options = options;
     this.service = service;
     duration = Duration.ofMillis(waitMs);
   }
 
-  static WorkflowType<Input, Long> type(EffectBody<Long> service) {
+  static WorkflowType<Input, Long> type(StepOptions options, EffectBody<Long> service) {
     return WorkflowType.of(
         TYPE,
         1,
         Input.class,
         Long.class,
-        (context, input) -> new WaitingWorkflow(context, service, input.waitMs).run(input.kind));
+        (context, input) ->
+            new WaitingWorkflow(context, options, service, input.waitMs).run(input.kind));
   }
 
   private Long run(Wait kind) {
     switch (kind) {
       case START_DELAY -> {}
       case TIMER -> context.sleep(duration);
-      case BACKOFF ->
-          context
-              .sideEffect(UNRELIABLE, Long.class, service)
-              .withRetry(RetryPolicy.exponential(2, duration))
-              .call();
-      case OPERATOR ->
-          context
-              .sideEffect(UNRELIABLE, Long.class, service)
-              .withRetry(RetryPolicy.NONE)
-              .thenWait()
-              .call();
+      case BACKOFF -> effect(UNRELIABLE).withRetry(RetryPolicy.exponential(2, duration)).call();
+      case DEFAULT_BACKOFF -> call(UNRELIABLE);
+      case BUSINESS_FAILURE -> effect(DECLINED).notOn(List.of(Program.Declined.class)).call();
+      case OPERATOR -> effect(UNRELIABLE).withRetry(RetryPolicy.NONE).thenWait().call();
       case CHILD -> startChild(Wait.TIMER).result();
       case SIGNAL, TIMEOUT -> receive();
       case CONDITION -> {
@@ -141,11 +155,11 @@ final class WaitingWorkflow {
           context.saga(
               saga -> {
                 saga.compensateWith(() -> call(RESUMED));
-                context
-                    .sideEffect(CHARGED, Long.class, service)
-                    .withTimeout(Duration.ofMinutes(1))
-                    .withFinishOnCancel()
-                    .call();
+                Effect<Long> charge =
+                    context
+                        .sideEffect(CHARGED, Long.class, service)
+                        .withTimeout(Duration.ofMinutes(1));
+                (options.hasSafeDefaults() ? charge : charge.withFinishOnCancel()).call();
                 return receive();
               });
       case CAUGHT_CANCELLATION -> {
@@ -212,11 +226,16 @@ final class WaitingWorkflow {
   }
 
   private Long call(String effect) {
-    return context.sideEffect(effect, Long.class, service).call();
+    return effect(effect).call();
+  }
+
+  private Effect<Long> effect(String name) {
+    return options.shortest(context.sideEffect(name, Long.class, service));
   }
 
   private ChildWorkflow<Long> startChild(Wait kind) {
-    return context.startChild(type(service), childId(), new Input(kind, duration.toMillis()));
+    return context.startChild(
+        type(options, service), childId(), new Input(kind, duration.toMillis()));
   }
 
   private String childId() {

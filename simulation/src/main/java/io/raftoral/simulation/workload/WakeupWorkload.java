@@ -102,7 +102,7 @@ public final class WakeupWorkload implements EngineWorkload {
   /** Starts a run, triggers its event and checks its end. It repeats only unapplied requests. */
   private final class Client {
     private final String id;
-    private final Wait kind = random.pick(Wait.values());
+    private final Wait kind = random.pick(Wait.with(new StepOptions(edition)));
     private final long waitMs = random.between(200, 3_000);
 
     Client(String id) {
@@ -237,6 +237,7 @@ public final class WakeupWorkload implements EngineWorkload {
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     WorkflowType<?, ?> type =
         WaitingWorkflow.type(
+            new StepOptions(edition),
             effect -> {
               boolean first = calls.add(List.of(effect.workflowId(), effect.effect()));
               runtime.sleep(
@@ -245,13 +246,18 @@ public final class WakeupWorkload implements EngineWorkload {
               if (first && effect.effect().equals(WaitingWorkflow.UNRELIABLE)) {
                 throw new ConnectException("refused");
               }
+              if (effect.effect().equals(WaitingWorkflow.DECLINED)) {
+                throw new Program.Declined();
+              }
               return 0L;
             });
     return reference
         .editions()
         .register(
             List.of(
-                edition == 2 ? type.withEdition(2) : type.withScheduling(Scheduling.COOPERATIVE)));
+                edition > 1
+                    ? type.withEdition(edition)
+                    : type.withScheduling(Scheduling.COOPERATIVE)));
   }
 
   @Override

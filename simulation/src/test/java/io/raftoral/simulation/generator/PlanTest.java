@@ -26,7 +26,7 @@ class PlanTest {
   }
 
   @Test
-  void everyProfileWithWorkflowsDrawsBothEditions() {
+  void everyProfileWithWorkflowsDrawsEveryEdition() {
     for (Profile profile : Profile.values()) {
       List<Integer> editions =
           LongStream.rangeClosed(1, 200)
@@ -35,7 +35,7 @@ class PlanTest {
               .map(SimPlan.Workload::edition)
               .toList();
       if (!editions.isEmpty()) {
-        assertThat(editions).as("%s", profile).containsOnly(1, 2);
+        assertThat(editions).as("%s", profile).containsOnly(1, 2, 3);
       }
     }
   }
@@ -47,8 +47,8 @@ class PlanTest {
 
     assertThat(PlanJson.read(text.replaceFirst(",\\s*\"edition\" : 2", "")).workload().edition())
         .isEqualTo(1);
-    assertThatThrownBy(() -> PlanJson.read(text.replace("\"edition\" : 2", "\"edition\" : 3")))
-        .hasMessageContaining("edition must be 1 or 2");
+    assertThatThrownBy(() -> PlanJson.read(text.replace("\"edition\" : 2", "\"edition\" : 4")))
+        .hasMessageContaining("edition must be 1, 2 or 3");
   }
 
   @Test

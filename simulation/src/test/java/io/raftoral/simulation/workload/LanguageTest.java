@@ -59,6 +59,8 @@ class LanguageTest {
           FamilyWorkload.class,
           WaitingWorkflow.class,
           RandomWorkflows.class,
+          StepOptions.class,
+          KeyRules.class,
           EffectLedger.class);
 
   /** The methods that programs do not call, each with the reason. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import io.raftoral.workflow.base.EditionFeature;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -234,8 +235,9 @@ public record SimPlan(
     public static final Workload DEFAULT = new Workload(4, 2_000, 60, 4, 40, 16, 0, 0);
 
     public Workload {
-      if (edition < 0 || edition > 2) {
-        throw new IllegalArgumentException("edition must be 1 or 2, but is " + edition);
+      if (edition < 0 || edition > EditionFeature.NEWEST_EDITION) {
+        throw new IllegalArgumentException(
+            "edition must be " + EditionFeature.EDITIONS + ", but is " + edition);
       }
       edition = Math.max(1, edition);
     }
