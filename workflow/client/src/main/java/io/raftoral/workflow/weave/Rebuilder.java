@@ -152,7 +152,7 @@ final class Rebuilder {
     if (exceptionClass(type) != null && isFirstWarning(type)) {
       LOG.warn(
           "{} cannot be rebuilt from the journal: where a side effect throws it, catch SideEffectFailedException and test"
-              + " isA({}.class), or throw your own exception with serializable fields. In a module, open its package or use edition 2, and open the packages of its fields' classes",
+              + " isA({}.class), or throw your own exception with serializable fields. In a module, open its package or use edition 3, and open the packages of its fields' classes",
           type,
           type.substring(type.lastIndexOf('.') + 1));
     }

@@ -44,7 +44,7 @@ public final class ServiceHook {
           "@SideEffect "
               + effect
               + " belongs to a service, so this edition 1 run calls it on every node and in every replay."
-              + " In a new version of the type, use edition 2 or call it from a side effect of the workflow class");
+              + " In a new version of the type, use edition 3 or call it from a side effect of the workflow class");
     }
   }
 

@@ -142,15 +142,18 @@ record CallTrace(
 
   private void addStep(Failure failure, boolean isCancellable) {
     if (trace.isExact && caller.context().isWorkflowCode()) {
-      trace.steps.add(shown(), failure, isCancellable, false);
+      trace.steps.add(shown(), failure, isCancellable);
     }
   }
 
   private void addAnnotatedStep(Declared effect) {
     List<ClassModel> lineage = trace.index.lineage(effect.owner());
     Annotation options = Objects.requireNonNull(Annotated.sideEffect(lineage, effect.method()));
-    trace.steps.add(
-        shown(), Failure.ORIGINAL, true, hasUndeclaredTimeout(effect.method(), options));
+    trace.steps.addAnnotated(
+        shown(),
+        effect,
+        hasUndeclaredTimeout(effect.method(), options),
+        caller.context().role() == Role.UPDATE);
     ClassModel workflow = trace.workflow.isEmpty() ? null : trace.index.find(trace.workflow);
     if (workflow != null
         && options.elements().isEmpty()

@@ -347,13 +347,14 @@ public final class StateTrace {
     return complete;
   }
 
-  boolean isApplication(String type) {
+  /** Whether a class is the application's own. */
+  public boolean isApplication(String type) {
     return !ClassIndex.isPlatform(type)
         && applicationClasses.computeIfAbsent(type, application::test);
   }
 
   /** Whether a class is the workflow's, or one of its supertypes. */
-  boolean isWorkflow(String type) {
+  public boolean isWorkflow(String type) {
     return !workflow.isEmpty() && !ClassIndex.isPlatform(type) && index.isSubtype(workflow, type);
   }
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Records which steps and waits each call instruction reaches, directly or through its callees. */
 public final class StepSites {
@@ -32,8 +33,15 @@ public final class StepSites {
    * @param isCancellable whether it throws in cancelled code
    * @param throwsTimeout whether a {@code TimeoutException} that it does not declare leaves the
    *     calling method
+   * @param effect the method of an annotated side effect; otherwise null
    */
-  public record Step(String name, Failure failure, boolean isCancellable, boolean throwsTimeout) {}
+  public record Step(
+      String name,
+      Failure failure,
+      boolean isCancellable,
+      boolean throwsTimeout,
+      @Nullable Declared effect,
+      boolean isInUpdate) {}
 
   /** The steps of a method, by the index of the call among the elements of its code. */
   public record InMethod(Declared method, Map<Integer, Set<Step>> calls) {}
@@ -53,15 +61,27 @@ public final class StepSites {
     return methods.values();
   }
 
-  void add(String name, Failure failure, boolean isCancellable, boolean throwsTimeout) {
-    reached.add(new Step(name, failure, isCancellable && shields == 0, throwsTimeout));
+  void add(String name, Failure failure, boolean isCancellable) {
+    reached.add(new Step(name, failure, isCancellable && shields == 0, false, null, false));
+  }
+
+  void addAnnotated(String name, Declared effect, boolean throwsTimeout, boolean isInUpdate) {
+    reached.add(new Step(name, Failure.ORIGINAL, shields == 0, throwsTimeout, effect, isInUpdate));
   }
 
   /** Notes that timeouts of the steps since an earlier {@link #count} do not reach the caller. */
   void containTimeouts(int countBefore) {
     reached
         .subList(countBefore, count())
-        .replaceAll(each -> new Step(each.name, each.failure, each.isCancellable, false));
+        .replaceAll(
+            each ->
+                new Step(
+                    each.name,
+                    each.failure,
+                    each.isCancellable,
+                    false,
+                    each.effect,
+                    each.isInUpdate));
   }
 
   /** Traces code that a cancellation does not interrupt. */

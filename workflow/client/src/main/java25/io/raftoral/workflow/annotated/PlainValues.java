@@ -76,6 +76,11 @@ final class PlainValues {
       checkDeclaredType(
           index, "the result of query " + each.getKey(), each.getValue().resultType(), problems);
     }
+    // The calls in the class may belong to another type, so only the declared types are certain.
+    boolean isRejected =
+        !problems.isEmpty()
+            && EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(type.edition())
+            && policy.severities().containsValue(Severity.ERROR);
     // A lambda has no class file, so use its enclosing class.
     int lambda = code.indexOf("$$Lambda");
     ClassModel model =
@@ -84,7 +89,7 @@ final class PlainValues {
       LostValues.in(index, model).forEach(each -> problems.add(each.message()));
     }
     String workflow = "workflow type " + type.name() + " version " + type.version();
-    report(workflow, problems, policy);
+    report(workflow, problems, isRejected ? LintPolicy.DEFAULT.withAll(Severity.ERROR) : policy);
     Class<?> codeClass = type.code().getClass();
     if (model != null && !(type.code() instanceof LibraryCode)) {
       List<PlainCode> candidates = PlainCode.of(index, model, codeClass);

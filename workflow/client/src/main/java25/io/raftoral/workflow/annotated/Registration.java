@@ -54,7 +54,7 @@ public final class Registration {
     }
     Class<?> woven = Twin.of(type);
     Effects.check(woven);
-    RegistrationLint.checkValues(type, payloads);
+    RegistrationLint.checkValues(type, payloads, lint);
     boolean checksWrites =
         EditionFeature.UNRECORDED_STATE_BLOCKS.isIn(
             type.getAnnotation(DistributedWorkflow.class).edition());

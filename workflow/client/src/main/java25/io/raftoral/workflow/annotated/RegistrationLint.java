@@ -10,6 +10,7 @@ import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
+import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.Severity;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.lint.scan.KnownCalls;
@@ -17,6 +18,7 @@ import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.lint.scan.PayloadTypes;
 import io.raftoral.workflow.lint.scan.Scan;
 import io.raftoral.workflow.lint.scan.StateLint;
+import io.raftoral.workflow.lint.scan.Suppressions;
 import io.raftoral.workflow.weave.ResultTypes;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WeavingGroup;
@@ -96,7 +98,7 @@ final class RegistrationLint {
     List<String> misuses = new ArrayList<>();
     PayloadTypes.of(index, model).forEach(each -> misuses.add(each.message()));
     LostValues.in(index, model).forEach(each -> misuses.add(each.message()));
-    scanned.catches().forEach(each -> misuses.add(each.message()));
+    scanned.misuses().forEach(each -> misuses.add(each.message()));
     // Release 0.1.0 accepted these misuses, so in edition 1 only the strictest policy rejects them.
     if (!misuses.isEmpty()
         && (isLenient
@@ -131,7 +133,7 @@ final class RegistrationLint {
   }
 
   /**
-   * Logs findings about shared state.
+   * Logs findings about steps and shared state.
    *
    * @throws ConfigurationException if the policy makes some of them errors
    */
@@ -145,27 +147,32 @@ final class RegistrationLint {
       }
     }
     if (!errors.isEmpty()) {
-      throw new ConfigurationException(workflow + " uses its state unsafely:" + errors);
+      throw new ConfigurationException(workflow + " has lint errors:" + errors);
     }
   }
 
-  /** Warns about values that are decoded as another class than the woven code expects. */
-  static synchronized void checkValues(Class<?> type, Set<Type> payloads) {
+  /** Reports values that are decoded as another class than the woven code expects. */
+  static synchronized void checkValues(Class<?> type, Set<Type> payloads, LintPolicy policy) {
     String name = type.getName().replace('.', '/');
     ClassIndex index = shared(type.getClassLoader()).index;
-    Set<String> copied =
-        WeavingGroup.isWoven(Objects.requireNonNull(index.find(name)))
-            ? Set.of()
-            : WeavingGroup.of(index, name);
+    ClassModel model = Objects.requireNonNull(index.find(name));
+    Set<String> copied = WeavingGroup.isWoven(model) ? Set.of() : WeavingGroup.of(index, name);
+    boolean isError =
+        EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(ShapeReader.declaredEdition(model))
+            && policy.severity(Rule.IO) == Severity.ERROR
+            && !Suppressions.allows(model, Rule.IO);
     for (Type each : payloads) {
       if (copied.contains(each.getTypeName().replaceFirst("<.*", "").replace('.', '/'))) {
-        LintWarnings.warn(
-            LOG,
+        String message =
             each.getTypeName()
                 + " refers to the workflow class "
                 + type.getName()
                 + ", so registration copies it, and runs and handlers that receive or return it fail."
-                + " Move that code into the workflow class, let it take an interface, or weave at build time");
+                + " Move that code into the workflow class, let it take an interface, or weave at build time";
+        if (isError) {
+          throw new ConfigurationException("[io] " + message);
+        }
+        LintWarnings.warn(LOG, message);
       }
     }
     for (Class<?> each = type; each != null; each = each.getSuperclass()) {
@@ -232,7 +239,12 @@ final class RegistrationLint {
                 : PlainCode.in(shared.index, model)) {
       if (each.workflow().isEmpty() || each.workflow().equals(type.name())) {
         findings.addAll(
-            Scan.of(shared.index, each, Application.loadedWith(code, name), shared.rules));
+            Scan.of(
+                shared.index,
+                each,
+                Application.loadedWith(code, name),
+                shared.rules,
+                type.edition()));
       }
     }
     return findings;

@@ -117,6 +117,23 @@ public final class Annotated {
     return strings;
   }
 
+  /** Returns the values of all elements of a name, with arrays flattened. */
+  public static Stream<AnnotationValue> values(Annotation annotation, String element) {
+    return annotation.elements().stream()
+        .filter(each -> each.name().equalsString(element))
+        .flatMap(
+            each ->
+                each.value() instanceof AnnotationValue.OfArray array
+                    ? array.values().stream()
+                    : Stream.of(each.value()));
+  }
+
+  /** Like {@link #values}, for class literals, whose internal names it returns. */
+  public static Stream<String> classes(Annotation annotation, String element) {
+    return values(annotation, element)
+        .map(each -> ClassIndex.internal(((AnnotationValue.OfClass) each).classSymbol()));
+  }
+
   /** Whether a boolean element is given, and true. */
   public static boolean isTrue(Annotation annotation, String element) {
     return value(annotation, element) instanceof AnnotationValue.OfBoolean truth

@@ -101,6 +101,9 @@ public final class ShapeReader {
     List<ClassModel> lineage = index.lineage(model);
     lineage.forEach(this::checkMethods);
     namedByEffects = EffectChecks.check(lineage, this::problem);
+    if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(declaredEdition(model))) {
+      EffectChecks.checkTimeLimits(index, lineage, this::problem);
+    }
     new FieldChecks(index, this::problem).check(lineage);
     List<HandlerMethod> handlers = new HandlerReader(lineage, this::problem).read();
     return new WorkflowShape(name, version, entry(lineage), handlers, problems);

@@ -1,8 +1,10 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.Debugger;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import java.lang.classfile.ClassModel;
@@ -87,12 +89,18 @@ public final class Twin {
                 .containsAll(
                     WeavingGroup.of(new Twin(type).index, type.getName().replace('.', '/')))) {
           // Weaving it again would add steps to open runs.
-          LoggerFactory.getLogger(Twin.class)
-              .warn(
-                  "Another workflow class has woven {} only in part, so side effects in its superclasses may run on every node."
-                      + " Register {} first; if that adds a step, deploy it as a new version",
-                  type.getName(),
-                  type.getName());
+          String problem =
+              "Another workflow class has woven "
+                  + type.getName()
+                  + " only in part, so side effects in its superclasses may run on every node. Register "
+                  + type.getName()
+                  + " first; if that adds a step, deploy it as a new version";
+          DistributedWorkflow declared = type.getAnnotation(DistributedWorkflow.class);
+          if (declared != null
+              && EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(declared.edition())) {
+            throw new ConfigurationException(problem);
+          }
+          LoggerFactory.getLogger(Twin.class).warn("{}", problem);
         }
         holder.registered =
             holder.twin == Void.class || LoadTimeWeaver.hasWoven(type)

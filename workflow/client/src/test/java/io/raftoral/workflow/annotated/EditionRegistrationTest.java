@@ -73,7 +73,7 @@ class EditionRegistrationTest {
   void anUndeclaredEditionIsLoggedOnce() {
     var type = WorkflowType.of(WithAccessors.class);
     assertThat(logOf(type.withEdition(1), type.withEdition(2))).isEmpty();
-    assertThat(logOf(type, type)).containsOnlyOnce("@DistributedWorkflow(edition = 2)");
+    assertThat(logOf(type, type)).containsOnlyOnce("@DistributedWorkflow(edition = 3)");
   }
 
   @Test

@@ -157,7 +157,8 @@ final class CompilationLint implements TaskListener {
       Predicate<String> application = Application.of(ClassIndex.name(model), classes::isOwn);
       StateLint state = StateLint.of(index, List.of(code), scheduling, edition, application);
       isRefused |= advise(state, diagnostics, reported);
-      for (Finding finding : state.withoutSafeSharing(Scan.of(index, code, application, rules))) {
+      for (Finding finding :
+          state.withoutSafeSharing(Scan.of(index, code, application, rules, edition))) {
         isRefused |= report(finding, finding.plainMessage(), diagnostics, reported);
       }
     }
@@ -241,7 +242,7 @@ final class CompilationLint implements TaskListener {
     for (Finding finding : state.withoutSafeSharing(scanned.findings())) {
       isRefused |= report(finding, finding.message(), diagnostics, reported);
     }
-    return report(scanned.catches(), diagnostics, reported) || isRefused;
+    return report(scanned.misuses(), diagnostics, reported) || isRefused;
   }
 
   /** Reports findings about shared state, and returns whether one is an error. */

@@ -19,10 +19,10 @@ final class Advice {
   /** Marks a call of a service's side effect that the weaver does not rewrite. */
   static final String UNWOVEN_CALLER = ", called from outside the workflow class,";
 
-  /** Marks code that uses an original class instead of its woven copy. Never an error. */
+  /** Marks code that uses an original class instead of its woven copy. */
   static final String IN_ORIGINAL = ", in code that is not woven,";
 
-  /** Marks a call that build-time weaving has missed. Never an error. */
+  /** Marks a call that build-time weaving has missed. */
   static final String MISSED_BY_BUILD = ", which the build missed" + IN_ORIGINAL;
 
   /** Marks a call through a type that lacks the annotation of its subtype or supertype. */
@@ -60,7 +60,7 @@ final class Advice {
           fix(
               Rule.IO,
               ".*" + UNWOVEN,
-              "annotate a method of the workflow class itself, and call this one there, or call it from a workflow class with edition = 2; either adds a step, so deploy it as a new version if runs are open"),
+              "annotate a method of the workflow class itself, and call this one there, or call it from a workflow class with edition = 3; either adds a step, so deploy it as a new version if runs are open"),
           fix(
               Rule.IO,
               ".*" + UNWOVEN_CALLER,

@@ -10,6 +10,10 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.Utf8Entry;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.LineNumber;
 import java.lang.reflect.AccessFlag;
 import java.util.List;
@@ -74,24 +78,45 @@ final class BeanAnnotations {
   }
 
   /**
+   * An injection annotation that has no effect.
+   *
+   * @param isAssigned whether the class sets the value itself, so that it may still work
+   */
+  record Injection(String what, boolean isAssigned) {}
+
+  /**
    * Describes the fields and setters that ask for injection. A constructor assigns the final
    * fields.
    */
-  static List<String> ignoredInjections(ClassModel owner) {
+  static List<Injection> ignoredInjections(ClassModel owner) {
     return Stream.concat(
             owner.fields().stream()
                 .filter(field -> !field.flags().has(AccessFlag.FINAL))
                 .flatMap(
                     field ->
                         annotations(field, INJECTIONS).stream()
-                            .map(each -> each + " has no effect on " + field.fieldName())),
+                            .map(each -> injection(owner, each, field.fieldName()))),
             owner.methods().stream()
                 .filter(method -> !method.methodName().equalsString("<init>"))
                 .flatMap(
                     method ->
                         annotations(method, INJECTIONS).stream()
-                            .map(each -> each + " has no effect on " + method.methodName())))
+                            .map(each -> injection(owner, each, method.methodName()))))
         .toList();
+  }
+
+  private static Injection injection(ClassModel owner, String annotation, Utf8Entry member) {
+    boolean isAssigned =
+        owner.methods().stream()
+            .filter(method -> method.methodName().equalsString("<init>"))
+            .flatMap(method -> method.code().orElseThrow().elementStream())
+            .anyMatch(
+                each ->
+                    each instanceof FieldInstruction field
+                            && field.opcode() == Opcode.PUTFIELD
+                            && field.name().equals(member)
+                        || each instanceof InvokeInstruction call && call.name().equals(member));
+    return new Injection(annotation + " has no effect on " + member, isAssigned);
   }
 
   private static List<String> annotations(AttributedElement element, Set<String> names) {

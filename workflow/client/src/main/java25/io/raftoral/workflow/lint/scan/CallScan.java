@@ -144,6 +144,9 @@ final class CallScan {
     Declared callee = scan.index().resolve(call.owner(), call.name(), call.descriptor());
     boolean isEffect = callee != null && scan.isEffect(callee) || CallKinds.isDurable(call);
     if (isEffect) {
+      if (callee != null && scan.isEffect(callee)) {
+        scan.onEffect(visit, call, callee, line);
+      }
       if (callee != null
           && scan.isEffect(callee)
           && scan.effectVisibility().isMissedInEditionOne(callee)) {
@@ -221,7 +224,7 @@ final class CallScan {
   private void scanFunctionObject(
       String type, Value object, int line, @Nullable Nondeterminism each) {
     ClassModel model = scan.index().find(type);
-    if (model == null || !scan.onFunctionObject()) {
+    if (model == null || !scan.onFunctionObject(type, object)) {
       return;
     }
     String owner = scan.isApplication(object.type()) ? object.type() : type;

@@ -1,10 +1,14 @@
 package io.raftoral.workflow.lint.scan;
 
+import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.analysis.StepSites;
 import io.raftoral.workflow.analysis.StepSites.Failure;
 import io.raftoral.workflow.analysis.StepSites.Step;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.DeclaredOptions;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.constantpool.ClassEntry;
@@ -20,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -27,26 +32,45 @@ import java.util.stream.Stream;
  * steps.
  */
 final class CatchRules {
+  static final String TIMEOUT = "java/util/concurrent/TimeoutException";
   private static final String CANCELLED = "io/raftoral/workflow/WorkflowCancelledException";
   private static final String EFFECT_FAILED = "io/raftoral/workflow/SideEffectFailedException";
   private static final String UNCHECKED_IO = "java/io/UncheckedIOException";
 
-  /** A mistake at a line of the method. */
-  record Violation(Rule rule, int line, String what, String advice) {}
+  /** The exceptions that the engine or the JVM may throw anywhere. */
+  private static final List<String> UNIVERSAL =
+      List.of(
+          CANCELLED,
+          "java/lang/InterruptedException",
+          "java/lang/NullPointerException",
+          "java/lang/ArithmeticException",
+          "java/lang/ClassCastException",
+          "java/lang/ArrayIndexOutOfBoundsException");
 
+  /** A mistake at a line of the method. */
+  record Violation(Rule rule, int line, String what, String advice, boolean isCertain) {
+    Violation(Rule rule, int line, String what, String advice) {
+      this(rule, line, what, advice, true);
+    }
+  }
+
+  private final StateTrace trace;
   private final ClassIndex index;
+  private final Declared method;
   private final CatchFlow flow;
   private final Map<Integer, Set<Step>> calls;
   private final List<Violation> found = new ArrayList<>();
 
-  private CatchRules(ClassIndex index, StepSites.InMethod steps) {
-    this.index = index;
+  private CatchRules(StateTrace trace, StepSites.InMethod steps) {
+    this.trace = trace;
+    index = trace.index;
+    method = steps.method();
     flow = new CatchFlow(steps.method().method().code().orElseThrow());
     calls = steps.calls();
   }
 
-  static List<Violation> check(ClassIndex index, StepSites.InMethod steps, int edition) {
-    CatchRules rules = new CatchRules(index, steps);
+  static List<Violation> check(StateTrace trace, StepSites.InMethod steps, int edition) {
+    CatchRules rules = new CatchRules(trace, steps);
     for (ExceptionCatch caught : rules.flow.catches) {
       if (type(caught).equals(EFFECT_FAILED)) {
         rules.checkWrapperCatch(caught);
@@ -57,13 +81,16 @@ final class CatchRules {
           rules.checkLoop(caught);
         }
       }
+      if (EditionFeature.SAFE_STEP_DEFAULTS.isIn(edition)) {
+        rules.checkRetried(caught);
+      }
     }
     return rules.found;
   }
 
   /** Finds the {@code catch (RuntimeException e)} clauses that a step's timeout passes by. */
-  static List<Violation> missedTimeouts(ClassIndex index, StepSites.InMethod steps) {
-    CatchRules rules = new CatchRules(index, steps);
+  static List<Violation> missedTimeouts(StateTrace trace, StepSites.InMethod steps, int edition) {
+    CatchRules rules = new CatchRules(trace, steps);
     return rules.flow.catches.stream()
         .filter(caught -> type(caught).equals("java/lang/RuntimeException"))
         .flatMap(
@@ -71,6 +98,10 @@ final class CatchRules {
                 rules
                     .steps(at -> rules.flow.covers(caught, at))
                     .filter(Step::throwsTimeout)
+                    .filter(
+                        step ->
+                            !EditionFeature.SAFE_STEP_DEFAULTS.isIn(edition)
+                                || !rules.waitsAfterTimeout(step))
                     .limit(1)
                     .map(
                         step ->
@@ -87,8 +118,8 @@ final class CatchRules {
    * class. Other JDK exceptions are not rebuilt either, but workflow code may throw those itself,
    * as when it parses a date.
    */
-  static List<Violation> missedIoFailures(ClassIndex index, StepSites.InMethod steps) {
-    CatchRules rules = new CatchRules(index, steps);
+  static List<Violation> missedIoFailures(StateTrace trace, StepSites.InMethod steps) {
+    CatchRules rules = new CatchRules(trace, steps);
     return rules.flow.catches.stream()
         .filter(caught -> type(caught).equals(UNCHECKED_IO))
         .filter(
@@ -107,8 +138,74 @@ final class CatchRules {
                                 rules.lineOf(caught),
                                 "catch (UncheckedIOException) misses the failures of "
                                     + step.name(),
-                                "that class is not rebuilt from the journal; catch SideEffectFailedException and test isA(UncheckedIOException.class)")))
+                                "that class is not rebuilt from the journal; catch SideEffectFailedException and test isA(UncheckedIOException.class)",
+                                !rules.onlyEffects(caught).isEmpty())))
         .toList();
+  }
+
+  private boolean waitsAfterTimeout(Step step) {
+    Declared effect = step.effect();
+    return effect != null
+        && new DeclaredOptions(index, effect).waitsAfter(TIMEOUT, step.isInUpdate());
+  }
+
+  /** Finds a catch block that runs only after an operator has given up on a waiting step. */
+  private void checkRetried(ExceptionCatch caught) {
+    String exception = type(caught);
+    if (!isSpecific(exception) || onlyWrapsChecked(caught)) {
+      return;
+    }
+    boolean isInUpdate =
+        steps(tryBlock(caught)).filter(each -> each.effect() != null).allMatch(Step::isInUpdate);
+    List<Declared> effects = onlyEffects(caught);
+    if (effects.isEmpty()
+        || !effects.stream()
+            .allMatch(each -> new DeclaredOptions(index, each).waitsAfter(exception, isInUpdate))) {
+      return;
+    }
+    String simple = exception.replaceAll(".*[/$]", "");
+    String names =
+        effects.stream()
+            .map(each -> SourceNames.method(each.method()) + "()")
+            .distinct()
+            .collect(Collectors.joining(" or "));
+    found.add(
+        new Violation(
+            Rule.WAIT,
+            lineOf(caught),
+            "catch (" + simple + ") is not reached after a failure of " + names,
+            "the step retries that exception, and then waits for an operator; "
+                + (exception.equals(TIMEOUT)
+                    ? "set a totalTimeout, or a retry policy without thenWait"
+                    : "add notOn = "
+                        + simple
+                        + ".class to its @SideEffect or @SideEffectDefaults, or give it a retry policy without thenWait")));
+  }
+
+  private boolean isSpecific(String exception) {
+    return index.isSubtype(exception, "java/lang/Exception")
+        && !exception.matches("io/raftoral/workflow/[^/$]*|" + UNCHECKED_IO)
+        && UNIVERSAL.stream().noneMatch(each -> index.isSubtype(each, exception));
+  }
+
+  /** The compiler may force code to wrap a library's checked exception, which is worth retrying. */
+  private boolean onlyWrapsChecked(ExceptionCatch caught) {
+    BitSet block = flow.block(caught);
+    return !trace.isApplication(type(caught))
+        && !index.isSubtype(type(caught), "java/lang/RuntimeException")
+        && flow.alwaysThrows(flow.indexOf(caught.handler()), block)
+        && steps(block::get).findAny().isEmpty();
+  }
+
+  private List<Declared> onlyEffects(ExceptionCatch caught) {
+    return ExceptionSources.onlyEffects(trace, method, tryBlock(caught), type(caught));
+  }
+
+  /** A return statement splits a try block into several ranges. */
+  private IntPredicate tryBlock(ExceptionCatch caught) {
+    return at ->
+        flow.catches.stream()
+            .anyMatch(each -> each.handler().equals(caught.handler()) && flow.covers(each, at));
   }
 
   private boolean receivesCancellation(ExceptionCatch caught) {
@@ -162,7 +259,7 @@ final class CatchRules {
               Rule.WAIT,
               lineOf(caught),
               "a loop continues after catch (" + MethodCall.shown(type(caught)) + ")",
-              "in edition 1 that swallows a cancellation, and the loop starts further steps; rethrow WorkflowCancelledException, or use edition 2"));
+              "in edition 1 that swallows a cancellation, and the loop starts further steps; rethrow WorkflowCancelledException, or use edition 3"));
     }
   }
 
@@ -183,15 +280,7 @@ final class CatchRules {
   }
 
   private void checkWrapperCatch(ExceptionCatch caught) {
-    // A return statement splits a try block into several ranges.
-    List<Step> steps =
-        steps(
-                at ->
-                    flow.catches.stream()
-                        .anyMatch(
-                            each ->
-                                each.handler().equals(caught.handler()) && flow.covers(each, at)))
-            .toList();
+    List<Step> steps = steps(tryBlock(caught)).toList();
     if (steps.stream().anyMatch(each -> each.failure() == Failure.WRAPPED)
         || !flow.clauses(caught)
             .allMatch(each -> index.isSubtype(type(each), "io/raftoral/workflow/RaftoralException"))

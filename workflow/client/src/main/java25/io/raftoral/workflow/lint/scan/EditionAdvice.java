@@ -9,8 +9,8 @@ public final class EditionAdvice {
     return workflow
         + " declares no edition, so it uses edition 1. "
         + (isAnnotated
-            ? "Write @DistributedWorkflow(edition = 2)"
-            : "Call withEdition(2) on its WorkflowType")
+            ? "Write @DistributedWorkflow(edition = 3)"
+            : "Call withEdition(3) on its WorkflowType")
         + " for the recommended semantics, or "
         + (isAnnotated ? "edition = 1" : "withEdition(1)")
         + " to keep its behavior. Open runs keep their edition (docs/annotations.md#editions)";

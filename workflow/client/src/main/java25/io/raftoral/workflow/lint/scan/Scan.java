@@ -1,6 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -33,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +78,8 @@ public final class Scan {
   private final String workflow;
   private final Predicate<String> isApplication;
   private final KnownCalls calls;
+  private final int edition;
+  private final CalledEffects calledEffects;
   private final Services services;
   private final Identities identities;
   private final Fields fields;
@@ -87,6 +91,9 @@ public final class Scan {
 
   /** The subclasses of the sealed types that the code calls. Decoding may create any of them. */
   private final Set<String> permitted = new LinkedHashSet<>();
+
+  /** The types through which the code makes virtual calls. */
+  private final Set<String> receiverTypes = new LinkedHashSet<>();
 
   private final Map<String, List<Declared>> overriding = new HashMap<>();
   private final Map<String, Boolean> effects = new HashMap<>();
@@ -119,8 +126,14 @@ public final class Scan {
       boolean isOriginal) {}
 
   private Scan(
-      ClassIndex index, String workflow, Predicate<String> isApplication, KnownCalls calls) {
+      ClassIndex index,
+      String workflow,
+      Predicate<String> isApplication,
+      KnownCalls calls,
+      int edition) {
     this.index = index;
+    this.edition = edition;
+    calledEffects = new CalledEffects(index);
     this.workflow = workflow;
     this.calls = calls;
     // Cached, because every call needs it and it may have to search jars.
@@ -144,10 +157,11 @@ public final class Scan {
    * The findings for a workflow class.
    *
    * @param findings nondeterministic code
-   * @param catches caught exceptions that cannot be rebuilt
-   * @param notes findings that are never errors, because released programs may have them
+   * @param misuses caught exceptions that cannot be rebuilt, and missing time limits
+   * @param notes findings that are not errors, because they are uncertain or because released
+   *     programs may have them
    */
-  public record Result(List<Finding> findings, List<Misuse> catches, List<Finding> notes) {}
+  public record Result(List<Finding> findings, List<Misuse> misuses, List<Finding> notes) {}
 
   /**
    * Scans a workflow class.
@@ -156,7 +170,13 @@ public final class Scan {
    */
   public static Result of(
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication, KnownCalls calls) {
-    Scan scan = new Scan(index, ClassIndex.name(workflow), isApplication, calls);
+    Scan scan =
+        new Scan(
+            index,
+            ClassIndex.name(workflow),
+            isApplication,
+            calls,
+            ShapeReader.declaredEdition(workflow));
     WorkflowShape shape = ShapeReader.read(index, workflow);
     List<Declared> entries = scan.constructors(workflow);
     scan.enter(entries, shape.entry());
@@ -164,8 +184,9 @@ public final class Scan {
     for (HandlerMethod each : shape.handlers()) {
       // Queries run on one node and record nothing, so they may be nondeterministic.
       if (each.kind() != HandlerMethod.Kind.QUERY) {
-        scan.enter(each.isBridged() ? bridged : entries, each.method());
-        scan.enter(each.isBridged() ? bridged : entries, each.validator());
+        List<Declared> list = each.isBridged() && !scan.isStrict() ? bridged : entries;
+        scan.enter(list, each.method());
+        scan.enter(list, each.validator());
       }
     }
     // LLM tools and the key methods of side effects are workflow code too.
@@ -183,11 +204,15 @@ public final class Scan {
       }
     }
     scan.instantiated.add(ClassIndex.name(workflow));
-    scan.scanToFixedPoint(scan.entryPoints(entries));
+    scan.scanForErrors(scan.entryPoints(entries));
     BeanAnnotations.check(scan, workflow);
     List<Finding> enforced =
-        scan.sorted().stream().filter(each -> !each.what().endsWith(Advice.IN_ORIGINAL)).toList();
-    List<Misuse> catches = List.copyOf(scan.catches.found());
+        scan.sorted().stream()
+            .filter(each -> scan.isStrict() || !each.what().endsWith(Advice.IN_ORIGINAL))
+            .toList();
+    List<Misuse> misuses =
+        Stream.concat(scan.catches.found().stream(), scan.calledEffects.unlimited().stream())
+            .toList();
     if (!bridged.isEmpty()
         || scan.hasFunctionObjects
         || !scan.instantiated.containsAll(scan.permitted)) {
@@ -197,7 +222,7 @@ public final class Scan {
       scan.scanToFixedPoint(scan.entryPoints(entries));
     }
     enforced.forEach(each -> scan.findings.remove(each.place()));
-    return new Result(enforced, catches, scan.sorted());
+    return new Result(enforced, misuses, scan.sorted());
   }
 
   private List<EntryPoint> entryPoints(List<Declared> methods) {
@@ -211,11 +236,15 @@ public final class Scan {
    * @param isApplication whether a class (with slashes) is the application's own
    */
   public static List<Finding> of(
-      ClassIndex index, PlainCode code, Predicate<String> isApplication, KnownCalls calls) {
+      ClassIndex index,
+      PlainCode code,
+      Predicate<String> isApplication,
+      KnownCalls calls,
+      int edition) {
     Declared method = code.method();
     boolean hasReceiver = !ClassIndex.isStatic(method.method()) && !code.captured().isEmpty();
     String receiverType = hasReceiver ? code.captured().getFirst() : "";
-    Scan scan = new Scan(index, receiverType, isApplication, calls);
+    Scan scan = new Scan(index, receiverType, isApplication, calls, edition);
     List<EntryPoint> entryPoints = new ArrayList<>();
     ClassModel receiverClass = receiverType.isEmpty() ? null : index.find(receiverType);
     if (receiverClass != null) {
@@ -256,7 +285,7 @@ public final class Scan {
    * ordinary code.
    */
   static List<Finding> ofAll(ClassIndex index, Collection<String> classes) {
-    Scan scan = new Scan(index, "", Set.copyOf(classes)::contains, KnownCalls.SHIPPED);
+    Scan scan = new Scan(index, "", Set.copyOf(classes)::contains, KnownCalls.SHIPPED, 1);
     List<Declared> entries = new ArrayList<>();
     for (String name : classes) {
       ClassModel owner = Objects.requireNonNull(index.find(name));
@@ -287,8 +316,34 @@ public final class Scan {
   private record EntryPoint(Declared in, List<Value> arguments, boolean inInitializer) {}
 
   private List<Finding> run(List<EntryPoint> entryPoints) {
-    scanToFixedPoint(entryPoints);
+    scanForErrors(entryPoints);
     return sorted();
+  }
+
+  /** Whether the code that older editions only get notes about is scanned for errors. */
+  private boolean isStrict() {
+    return EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(edition);
+  }
+
+  private void scanForErrors(List<EntryPoint> entryPoints) {
+    do {
+      scanToFixedPoint(entryPoints);
+    } while (isStrict() && instantiateDecoded(entryPoints));
+  }
+
+  /** Adds the subclasses that decoding can create, and returns whether there are new ones. */
+  private boolean instantiateDecoded(List<EntryPoint> entryPoints) {
+    int before = instantiated.size();
+    Set<String> decoded =
+        DecodedClasses.of(this, entryPoints.stream().map(EntryPoint::in), calledEffects.all());
+    permitted.stream().filter(decoded::contains).forEach(this::instantiate);
+    for (String type : receiverTypes) {
+      // An object that the code cannot have created comes from a message or a child, for example.
+      if (instantiated.stream().noneMatch(each -> index.isSubtype(each, type))) {
+        permitted.stream().filter(each -> index.isSubtype(each, type)).forEach(this::instantiate);
+      }
+    }
+    return instantiated.size() > before;
   }
 
   private void scanToFixedPoint(List<EntryPoint> entryPoints) {
@@ -297,7 +352,7 @@ public final class Scan {
     // A second scan with rotated loops can only clear findings, so it rejects no released program.
     Predicate<Finding> isUnordered = each -> each.rule() == Rule.UNORDERED;
     if (findings.values().stream().anyMatch(isUnordered)) {
-      Scan rotated = new Scan(index, workflow, isApplication, calls);
+      Scan rotated = new Scan(index, workflow, isApplication, calls, edition);
       codes.forEach(
           (method, code) -> rotated.codes.put(method, LoopRotation.conditionsFirst(code)));
       if (!rotated.codes.equals(codes)) {
@@ -320,6 +375,7 @@ public final class Scan {
       checkedSuppressions.clear();
       findings.clear();
       consequences.clear();
+      calledEffects.startRound();
       hasNewFacts = false;
       for (EntryPoint each : entryPoints) {
         visit(Visit.entry(this, each.in, each.inInitializer), each.arguments);
@@ -438,9 +494,24 @@ public final class Scan {
   }
 
   /** Records a function that earlier releases did not scan, and returns whether to scan it now. */
-  boolean onFunctionObject() {
+  boolean onFunctionObject(String type, Value object) {
+    // For an object of an unknown class, all implementations of its interface are scanned.
+    if (isStrict() && (isApplication(object.type()) || !calledEffects.mayUse(type))) {
+      return true;
+    }
     hasFunctionObjects = true;
     return findsNotes;
+  }
+
+  /** Records a call of an annotated side effect. */
+  void onEffect(Visit caller, MethodCall call, Declared effect, int line) {
+    if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition) && !caller.inInitializer()) {
+      hasNewFacts |= calledEffects.add(caller, effect, line);
+      // A function argument executes as a part of the side effect.
+      call.arguments().stream()
+          .flatMap(each -> Stream.ofNullable(each.lambda()))
+          .forEach(this::exempt);
+    }
   }
 
   void instantiate(String type) {
@@ -485,6 +556,7 @@ public final class Scan {
         || found.method().flags().has(AccessFlag.FINAL)) {
       return all;
     }
+    receiverTypes.add(call.owner());
     addPermitted(call.owner());
     for (String each : instantiated) {
       if (!each.equals(call.owner()) && index.isSubtype(each, call.owner())) {
@@ -500,11 +572,8 @@ public final class Scan {
   }
 
   private void addPermitted(String type) {
-    Optional.ofNullable(isApplication(type) ? index.find(type) : null)
-        .flatMap(model -> model.findAttribute(Attributes.permittedSubclasses()))
-        .stream()
-        .flatMap(all -> all.permittedSubclasses().stream())
-        .map(each -> each.asInternalName())
+    Optional.ofNullable(isApplication(type) ? index.find(type) : null).stream()
+        .flatMap(DecodedClasses::subclasses)
         .filter(permitted::add)
         .forEach(this::addPermitted);
   }

@@ -159,9 +159,12 @@ public final class StateLint {
     checkLostUpdates();
     checkCollectionsOfSideEffects();
     checkEffectWrites();
-    checkCatches();
+    checkSteps();
     checkConditions();
-    checkEffectDefaults();
+    // The missing time limit is an error of its own.
+    if (!EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition)) {
+      checkEffectDefaults();
+    }
     checkInjection();
     checkUpdatesThatContinue();
     checkRepeatedMessages();
@@ -304,13 +307,13 @@ public final class StateLint {
               .findFirst()
               .orElse(null);
       if (constructor != null && !Suppressions.allows(trace.index, constructor, Rule.IO)) {
-        for (String what : BeanAnnotations.ignoredInjections(owner)) {
+        for (BeanAnnotations.Injection each : BeanAnnotations.ignoredInjections(owner)) {
           add(
               Rule.IO,
-              Enforcement.NEVER,
+              noteOrError(!each.isAssigned()),
               constructor,
               BeanAnnotations.line(constructor.method()),
-              what,
+              each.what(),
               "workflow objects are not beans; take the value as a constructor parameter");
         }
       }
@@ -318,12 +321,20 @@ public final class StateLint {
   }
 
   private void checkUpdatesThatContinue() {
-    report(
-        Rule.WAIT,
-        Enforcement.NEVER,
-        rules.select(each -> each.is(Kind.CONTINUE_AS_NEW, Role.UPDATE)),
-        each -> "an update calls " + each.what(),
-        "that only fails the update; set a field, and continue as new in the entry method");
+    for (StateEvent call :
+        rules.select(each -> each.is(Kind.CONTINUE_AS_NEW, Role.UPDATE)).toList()) {
+      // A method that other code shares may continue as new only for that code.
+      boolean isShared =
+          rules
+              .select(each -> each.kind() == call.kind() && each.in().equals(call.in()))
+              .anyMatch(each -> each.context().role() != Role.UPDATE);
+      report(
+          Rule.WAIT,
+          noteOrError(!isShared),
+          Stream.of(call),
+          each -> "an update calls " + each.what(),
+          "that only fails the update; set a field, and continue as new in the entry method");
+    }
   }
 
   private void checkQueries() {
@@ -354,31 +365,42 @@ public final class StateLint {
         "it is still empty, even if a message was sent with the start; first call Workflow.await(Workflow::handlersFinished)");
   }
 
-  private void checkCatches() {
+  private void checkSteps() {
     for (StepSites.InMethod steps : exactTrace.steps.methods()) {
-      reportCatches(
+      reportViolations(
           steps.method(),
           enforcedOr(Enforcement.NEVER),
-          CatchRules.check(trace.index, steps, edition));
-      reportCatches(
-          steps.method(), Enforcement.NEVER, CatchRules.missedTimeouts(trace.index, steps));
-      reportCatches(
-          steps.method(), Enforcement.NEVER, CatchRules.missedIoFailures(trace.index, steps));
+          CatchRules.check(exactTrace, steps, edition));
+      reportViolations(
+          steps.method(), noteOrError(true), CatchRules.missedTimeouts(exactTrace, steps, edition));
+      reportViolations(
+          steps.method(), noteOrError(true), CatchRules.missedIoFailures(exactTrace, steps));
+      if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition)) {
+        reportViolations(
+            steps.method(), Enforcement.BY_DEFAULT, UnlimitedEffects.in(steps.method()));
+      }
     }
   }
 
-  private void reportCatches(
+  private void reportViolations(
       Declared in, Enforcement enforcement, List<CatchRules.Violation> violations) {
     violations.stream()
         .filter(each -> !Suppressions.allows(trace.index, in, each.rule()))
         .forEach(
-            each -> add(each.rule(), enforcement, in, each.line(), each.what(), each.advice()));
+            each ->
+                add(
+                    each.rule(),
+                    each.isCertain() ? enforcement : Enforcement.NEVER,
+                    in,
+                    each.line(),
+                    each.what(),
+                    each.advice()));
   }
 
   private void checkConditions() {
     report(
         Rule.WAIT,
-        Enforcement.NEVER,
+        noteOrError(true),
         exactTrace.events.stream().filter(each -> each.kind() == Kind.CLOCK_IN_CONDITION),
         each -> "the condition of an await reads " + each.what(),
         "a condition is not evaluated again when time passes, so the wait may never end; use Workflow.sleepUntil(end), or Workflow.await(condition, end)");
@@ -391,6 +413,13 @@ public final class StateLint {
         exactTrace.events.stream().filter(each -> each.kind() == Kind.EFFECT_WITHOUT_DEFAULTS),
         each -> "the workflow's @SideEffectDefaults do not apply to " + each.what(),
         "it has one attempt and no timeout; add @SideEffectDefaults to the class that declares it");
+  }
+
+  /** Enforces a finding that older editions only note, provided that it is certain. */
+  private Enforcement noteOrError(boolean isCertain) {
+    return isCertain && EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(edition)
+        ? Enforcement.BY_DEFAULT
+        : Enforcement.NEVER;
   }
 
   /** Enforces a finding, except in edition 1. */
@@ -513,7 +542,7 @@ public final class StateLint {
               + " were at the fork, and handlers cannot wait or call side effects. Under COOPERATIVE, branches and handlers"
               + " take turns and see current values, and must not block or hold a lock while they wait; "
               + schedulingAdvice
-              + ", or THREADS to keep the behavior. Edition 2 is always cooperative");
+              + ", or THREADS to keep the behavior. Edition 3 is always cooperative");
     }
     report(
         Rule.THREAD,

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Decides whether {@code @AllowNondeterminism} suppresses a finding. The annotation may be on the
  * method, on a lambda's enclosing method, on an enclosing class, or on a caller.
  */
-final class Suppressions {
+public final class Suppressions {
   private static final String ALL = "*";
 
   private Suppressions() {}
@@ -49,7 +49,7 @@ final class Suppressions {
   }
 
   /** Whether a class or method suppresses the rule. */
-  static boolean allows(AttributedElement element, Rule rule) {
+  public static boolean allows(AttributedElement element, Rule rule) {
     Annotation found = Annotated.find(element, "AllowNondeterminism");
     if (found == null) {
       return false;

@@ -80,8 +80,8 @@ class EditionLintTest {
     assertThat(diagnostics).hasSize(2);
     assertThat(messages(diagnostics, Kind.NOTE))
         .satisfiesExactly(
-            note -> assertThat(note).contains("Undeclared", "@DistributedWorkflow(edition = 2)"),
-            note -> assertThat(note).contains("echo", "withEdition(2)"));
+            note -> assertThat(note).contains("Undeclared", "@DistributedWorkflow(edition = 3)"),
+            note -> assertThat(note).contains("echo", "withEdition(3)"));
   }
 
   private static List<Program> programs(int edition) throws IOException {

@@ -157,7 +157,8 @@ final class Programs {
                     index,
                     code,
                     other -> ClassSource.of(directory).bytes(other) != null,
-                    KnownCalls.SHIPPED));
+                    KnownCalls.SHIPPED,
+                    1));
           }
         }
       }

@@ -1,0 +1,68 @@
+package io.raftoral.workflow.bytecode;
+
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import java.lang.classfile.Annotation;
+import java.lang.classfile.AnnotationValue;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** The options that a {@code @SideEffect} method and its class declare, read from class files. */
+public final class DeclaredOptions {
+  private final ClassIndex index;
+  private final Declared effect;
+  private final Annotation options;
+
+  /** Reads the options of a method that has the annotation. */
+  public DeclaredOptions(ClassIndex index, Declared effect) {
+    this.index = index;
+    this.effect = effect;
+    options =
+        Objects.requireNonNull(
+            Annotated.sideEffect(index.lineage(effect.owner()), effect.method()));
+  }
+
+  /** Whether an option whose value is a string is set. */
+  public boolean has(String option) {
+    return !Annotated.string(options, option, "").isEmpty();
+  }
+
+  /** Whether any of the three timeouts is set. */
+  public boolean hasTimeLimit() {
+    return has("timeout") || has("totalTimeout") || has("heartbeatTimeout");
+  }
+
+  /** Returns the error message for a side effect without a time limit. */
+  public String missingTimeLimit() {
+    String owner = ClassIndex.name(effect.owner()).replaceAll(".*[/$]", "");
+    return "@SideEffect "
+        + owner
+        + "."
+        + effect.method().methodName()
+        + " has no time limit, which edition 3 requires: write @SideEffect(timeout = \"10s\"), or add @SideEffectDefaults(timeout = \"10s\") to "
+        + owner
+        + ". A totalTimeout or heartbeatTimeout also counts";
+  }
+
+  /**
+   * Whether edition 3 retries an exception and all of its subclasses, and then waits for an
+   * operator instead of throwing it.
+   */
+  public boolean waitsAfter(String exception, boolean isInUpdate) {
+    boolean waits =
+        retries(options)
+            .map(retry -> Annotated.isTrue(retry, "thenWait"))
+            .findFirst()
+            .orElse(!isInUpdate && !has("totalTimeout"));
+    return waits
+        && !Annotated.constant(options, "delivery", "").equals("AT_MOST_ONCE")
+        && Stream.concat(Stream.of(options), retries(options))
+            .flatMap(each -> Annotated.classes(each, "notOn"))
+            .noneMatch(
+                each -> index.isSubtype(exception, each) || index.isSubtype(each, exception));
+  }
+
+  private static Stream<Annotation> retries(Annotation options) {
+    return Annotated.values(options, "retry")
+        .map(each -> ((AnnotationValue.OfAnnotation) each).annotation());
+  }
+}
