@@ -538,7 +538,7 @@ public enum PlantedBug {
       new ComparesEqual(Names.REPLICA + "BranchJournal", "shouldPollAgain", 1)),
   REQUEST_TO_END_IGNORED(
       "a run does not learn that it is to end",
-      new Returns(Names.REPLICA + "BranchScope", "pendingCancel", 0)),
+      new Returns(Names.REPLICA + "BranchCancellation", "pendingCancel", 0)),
   REQUEST_TO_END_LOST_WITH_A_SNAPSHOT(
       "a replica whose state is replaced by a snapshot does not learn from it that its run is to end",
       new CallAnswers(Names.REPLICA + "RunHost", "onSnapshotRestored", "setRequests", 0)),
@@ -578,7 +578,7 @@ public enum PlantedBug {
   CANCELLED_CODE_CONTINUES(
       "edition 2 code that catches its cancellation can start further steps",
       Profile.WAKEUPS,
-      new Skips(Names.REPLICA + "BranchScope", "refuseIfCancelled")),
+      new Skips(Names.REPLICA + "BranchCancellation", "refuseIfCancelled")),
   EDITION_1_AWAITS_HANDLERS(
       "an edition 1 run waits for its handlers",
       Profile.WAKEUPS,

@@ -36,7 +36,7 @@ class PlantedDeploymentBugsIT {
     "the deadline is recomputed, engine.state.model.Outcome$TimerSet#deadlineMs, 9000000000000, ToleratedChangesTest#theRecordedDeadlineStands",
     "all entries count as another build's, engine.replica.BranchJournal#mayBeWrittenByThisCode, 0, ToleratedChangesTest#aNonDeterministicDurationIsReported",
     "unknown input fields are dropped, payload.UnknownProperties#isEmpty, 1, PreservedPayloadsTest#aQueuedInputKeepsAFieldThatTheAcceptingNodeLacks",
-    "suspendOn is checked only at the entry method, engine.replica.BranchScope#suspendIfListed, 0, SuspendOnTest#aBugWaitsForFixedCode",
+    "suspendOn is checked only at the entry method, engine.replica.BranchSagas#suspendIfListed, 0, SuspendOnTest#aBugWaitsForFixedCode",
     "shadows answer nextEffectIs early, engine.replica.EffectLookahead#isOwned, 1, UnmarkedStepTest#aShadowWaitsForTheOwnersChoice"
   })
   void theNamedTestFindsTheBug(String bug, String method, long constant, String test)

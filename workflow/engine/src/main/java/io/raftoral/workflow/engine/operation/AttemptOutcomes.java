@@ -195,7 +195,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
       case UNKNOWN -> toOutcome(verify());
       case EXPIRED_BEFORE_START -> timeOutBeforeStart();
       case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT ->
-          new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+          new Outcome.Cancelled(String.valueOf(branch.cancellation().pendingCancel()));
     };
   }
 

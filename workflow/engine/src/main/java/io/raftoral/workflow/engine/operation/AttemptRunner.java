@@ -80,7 +80,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private boolean awaitMove() {
     GroupClock clock = context.services().clock();
-    BooleanSupplier cancelled = () -> branch.scope().pendingCancel() != null;
+    BooleanSupplier cancelled = () -> branch.cancellation().pendingCancel() != null;
     long nowMs = clock.nowMs();
     long untilMs =
         nowMs + Math.min(HandoffBarrier.MAX_RETRY_DELAY_MS, (attempt.deadlineMs - nowMs) / 2);
@@ -158,7 +158,7 @@ final class AttemptRunner<T extends @Nullable Object> {
       // A permit request can overlap with this commit, but a cached permit would be held unused
       // during it.
       branch.journal().awaitOutputCommit();
-      if (branch.scope().pendingCancel() != null) {
+      if (branch.cancellation().pendingCancel() != null) {
         return cancelBeforeStart();
       }
     }
@@ -174,9 +174,9 @@ final class AttemptRunner<T extends @Nullable Object> {
     try {
       branch.effects().setAwaitedPermit(request);
       attempt.handleSignalsUntil(
-          () -> request.isGranted() || branch.scope().pendingCancel() != null, !late);
+          () -> request.isGranted() || branch.cancellation().pendingCancel() != null, !late);
       branch.effects().setAwaitedPermit(null);
-      return request.isGranted() || branch.scope().pendingCancel() == null
+      return request.isGranted() || branch.cancellation().pendingCancel() == null
           // Includes the time for which a previous owner may have waited.
           ? runWhenThreadIsFree(request, context.services().clock().nowMs() - attempt.sinceMs)
           : cancelBeforeStart();
@@ -210,9 +210,9 @@ final class AttemptRunner<T extends @Nullable Object> {
     try (EngineRuntime.PlatformPermit permit =
         context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
       attempt.handleSignalsUntil(
-          () -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
+          () -> permit.isGranted() || branch.cancellation().pendingCancel() != null, false);
       attempt.extendDeadline(waitedMs + context.services().clock().nowMs() - requestedMs);
-      return branch.scope().pendingCancel() == null ? run(request) : cancelBeforeStart();
+      return branch.cancellation().pendingCancel() == null ? run(request) : cancelBeforeStart();
     }
   }
 
@@ -247,7 +247,7 @@ final class AttemptRunner<T extends @Nullable Object> {
       remote = remoteBody;
       // An evicted run would lose its permit.
       awaitWorker(remoteBody, attempt.finalDeadlineMs(), request == null);
-      if (branch.scope().pendingCancel() != null) {
+      if (branch.cancellation().pendingCancel() != null) {
         return cancelBeforeStart();
       }
       return run(request);
@@ -256,7 +256,7 @@ final class AttemptRunner<T extends @Nullable Object> {
 
   private void awaitWorker(RemoteBody<T> remoteBody, long deadlineMs, boolean mayEvict) {
     attempt.handleSignalsUntil(
-        () -> remoteBody.hasWorker() || branch.scope().pendingCancel() != null,
+        () -> remoteBody.hasWorker() || branch.cancellation().pendingCancel() != null,
         deadlineMs,
         mayEvict);
   }
@@ -280,7 +280,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Outcome run(EffectPermits.@Nullable PermitRequest permitRequest) {
     branch.journal().awaitOutputCommit();
-    if (branch.turn() != null && branch.scope().pendingCancel() != null) {
+    if (branch.turn() != null && branch.cancellation().pendingCancel() != null) {
       // A branch that took its turn in the meantime may have decided the join, which cancels this
       // branch.
       return cancelBeforeStart();

@@ -223,7 +223,7 @@ final class BranchWaits {
       branch.scope().checkNotNested();
       Operation.Purpose purpose = null;
       if (factory.create(Set.of(), 0) instanceof Operation.Wait wait) {
-        branch.scope().refuseIfCancelled(wait);
+        branch.cancellation().refuseIfCancelled(wait);
         purpose = wait.purpose();
       }
       boolean isCondition = purpose == Operation.Purpose.CONDITION;
@@ -279,7 +279,8 @@ final class BranchWaits {
         HandlerBranches.throwHandlerFailure(
             branch,
             throwsFailedSteps
-                || branch.scope().stepFailureEndsChildWait && !event.awaitedChildId().isEmpty());
+                || branch.handlerFailures().stepFailureEndsChildWait
+                    && !event.awaitedChildId().isEmpty());
         reportMutations(branch);
         Set<String> signals = branch.scope().handledNames();
         if (!signal.isEmpty()) {
@@ -303,7 +304,7 @@ final class BranchWaits {
         // After a cooperative handler, the scheduler decides when the condition is evaluated.
         evaluated =
             (turn == null || outcome == null)
-                && !branch.scope().hasHandlerFailure(throwsFailedSteps);
+                && !branch.handlerFailures().hasHandlerFailure(throwsFailedSteps);
         if (evaluated && done.getAsBoolean()) {
           return null;
         }

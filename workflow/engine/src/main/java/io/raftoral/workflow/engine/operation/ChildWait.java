@@ -109,7 +109,7 @@ final class ChildWait implements Branch.AwaitedEvent {
     if (!hasFinished(head)) {
       return null;
     }
-    if (cancelledWithParentMs(child) != NOT_CANCELLED && !scope.isCleaningUp()) {
+    if (cancelledWithParentMs(child) != NOT_CANCELLED && !scope.cancellation().isCleaningUp()) {
       // The store is ahead of the run's notifications. The next notification delivers the parent's
       // cancellation. The workflow code must see that cancellation, rather than the end of the
       // child that it caused.

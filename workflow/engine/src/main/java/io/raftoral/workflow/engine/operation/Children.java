@@ -126,7 +126,7 @@ final class Children {
       openOf(context.branch().path()).add(id);
     }
     if (onClose.isCancelledWithParent()) {
-      context.branch().scope().addChild(id);
+      context.branch().sagas().addChild(id);
     }
     return handleFor(id, type.resultType());
   }
@@ -203,7 +203,7 @@ final class Children {
           : !rollingOut && capabilities.hasSeenAllAnnouncements()) {
         break;
       }
-      String cancel = context.branch().scope().pendingCancel();
+      String cancel = context.branch().cancellation().pendingCancel();
       if (cancel != null) {
         return new Outcome.Cancelled(cancel);
       }
@@ -280,7 +280,8 @@ final class Children {
       return requested;
     }
     boolean cancelsOnClose = EditionFeature.CANCEL_CHILDREN_ON_CLOSE.isIn(context.codeEdition());
-    if (!context.has(RunFeature.CANCEL_WITH_PARENT) || context.branch().scope().isCleaningUp()) {
+    if (!context.has(RunFeature.CANCEL_WITH_PARENT)
+        || context.branch().cancellation().isCleaningUp()) {
       return cancelsOnClose ? ChildPolicy.REQUEST_CANCEL : ChildPolicy.TERMINATE;
     }
     return !cancelsOnClose && context.branch().path().equals(BranchPath.MAIN)
@@ -379,7 +380,7 @@ final class Children {
           known = awaitEnd(id);
         } catch (WorkflowCancelledException cancelled) {
           // The children must not keep working while the branch compensates.
-          if (context.branch().scope().hasObservedCancel(ForkJoin.LOST_RACE_REASON)) {
+          if (context.branch().cancellation().hasObservedCancel(ForkJoin.LOST_RACE_REASON)) {
             cancelOpen();
           }
           throw cancelled;
@@ -390,7 +391,7 @@ final class Children {
         }
         if (known.status() == RunStatus.CANCELLED
             && isCancelledWithParent()
-            && context.branch().scope().hasObservedCancel()) {
+            && context.branch().cancellation().hasObservedCancel()) {
           context.warn(
               RunWarning.CHILD_CANCELLED,
               "child \""

@@ -87,13 +87,13 @@ final class CooperativeFork<T extends @Nullable Object> {
       parent.journal().produce(new Outcome.Joined(decidedBy));
     }
     if (reported != null) {
-      parent.scope().inheritCancel(reported);
+      parent.cancellation().inheritCancel(reported);
     }
     if (decidedBeforeParentCancel
-        && parent.scope().isOwnCancelPending()
+        && parent.cancellation().isOwnCancelPending()
         && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
       // The parent has lost a race of its own while it waited for the losers of this one.
-      parent.scope().unsettledSteps().markOutlastedCancel();
+      parent.sagas().unsettledSteps().markOutlastedCancel();
     }
     if (failure != null) {
       throw ForkJoin.toUnchecked(failure);
@@ -110,7 +110,7 @@ final class CooperativeFork<T extends @Nullable Object> {
   }
 
   private Outcome decideFork(int concurrency) {
-    long maxItems = parent.scope().remainingItemPositions() / POSITIONS_PER_ITEM;
+    long maxItems = parent.limit().remainingItemPositions() / POSITIONS_PER_ITEM;
     if (concurrency < branchBodies.size() && branchBodies.size() > maxItems) {
       return new Outcome.LimitReached(
           "the journal of "
@@ -178,7 +178,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     }
     if (decides) {
       decidedBy = index;
-      decidedBeforeParentCancel = !parent.scope().isOwnCancelPending();
+      decidedBeforeParentCancel = !parent.cancellation().isOwnCancelPending();
       cancelOpenBranches(ForkJoin.LOST_RACE_REASON);
     }
     startBranches();

@@ -46,7 +46,7 @@ record CooperativeScheduler(RunContext context) implements BranchScheduler {
       return true;
     }
     Outcome next = branch.journal().peekNext();
-    if (next == null ? branch.scope().isJournalFull() : !next.name().equals(INBOX_CHECK)) {
+    if (next == null ? branch.limit().isJournalFull() : !next.name().equals(INBOX_CHECK)) {
       // The journal is full, or a deployment has added this call.
       return true;
     }

@@ -245,7 +245,7 @@ final class EffectAttempt<T extends @Nullable Object> {
     } catch (Throwable thrown) {
       branch.journal().blocker().blockIfPostponed();
       // A cancellation takes precedence over the exception of a handler.
-      var _ = branch.scope().takeHandlerFailure(false);
+      var _ = branch.handlerFailures().takeHandlerFailure(false);
       throw thrown;
     }
     branch.journal().blocker().blockIfPostponed();
@@ -254,13 +254,14 @@ final class EffectAttempt<T extends @Nullable Object> {
         || turn != null
             && turn.wasCancelledWhileDeferred()
             && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
-      branch.scope().unsettledSteps().addCancelled(options.name());
-      branch.scope().unsettledSteps().markOutlastedCancel();
-    } else if (done.result() instanceof Result.Value && branch.scope().isOwnCancelPending()) {
-      branch.scope().unsettledSteps().addCancelled(options.name());
+      branch.sagas().unsettledSteps().addCancelled(options.name());
+      branch.sagas().unsettledSteps().markOutlastedCancel();
+    } else if (done.result() instanceof Result.Value
+        && branch.cancellation().isOwnCancelPending()) {
+      branch.sagas().unsettledSteps().addCancelled(options.name());
     }
     if (done.result() instanceof Result.Value) {
-      branch.scope().lastStep = options.name();
+      branch.sagas().lastStep = options.name();
     }
     context.counts().add(done.counts());
     handling = done.handling();
@@ -380,7 +381,7 @@ final class EffectAttempt<T extends @Nullable Object> {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable failed) {
-      branch.scope().addHandlerFailure(failed);
+      branch.handlerFailures().addHandlerFailure(failed);
     }
   }
 
@@ -402,8 +403,8 @@ final class EffectAttempt<T extends @Nullable Object> {
       long lastChangeCount = branch.changeCount();
       boolean canHandleMessages =
           !signals.isEmpty()
-              && !branch.scope().hasHandlerFailure(false)
-              && !branch.scope().isJournalFull()
+              && !branch.handlerFailures().hasHandlerFailure(false)
+              && !branch.limit().isJournalFull()
               && !branch.journal().blocker().isPostponed();
       InboxEntry entry = canHandleMessages ? context.signals().claimNext(signals) : null;
       if (entry != null) {

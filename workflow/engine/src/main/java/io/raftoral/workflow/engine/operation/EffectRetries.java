@@ -7,6 +7,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchJournal;
+import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
@@ -54,13 +55,16 @@ final class EffectRetries<T extends @Nullable Object> {
       context.inheritedKeys().dropOvertaken(context.branch());
       if (isFailing) {
         BranchScope scope = context.branch().scope();
-        scope.setFailedStep(
-            new BranchScope.FailedStep(
-                options.name(), ended instanceof WorkflowCancelledException));
+        scope
+            .sagas()
+            .setFailedStep(
+                new BranchSagas.FailedStep(
+                    options.name(), ended instanceof WorkflowCancelledException));
         if (isInDoubt) {
-          scope.unsettledSteps().addFailed(options.name());
-          if (ended instanceof WorkflowCancelledException || scope.isOwnCancelPending()) {
-            scope.unsettledSteps().addCancelled(options.name());
+          scope.sagas().unsettledSteps().addFailed(options.name());
+          if (ended instanceof WorkflowCancelledException
+              || scope.cancellation().isOwnCancelPending()) {
+            scope.sagas().unsettledSteps().addCancelled(options.name());
           }
         }
       }
@@ -78,7 +82,7 @@ final class EffectRetries<T extends @Nullable Object> {
         isInDoubt = false;
         context
             .branch()
-            .scope()
+            .sagas()
             .unsettledSteps()
             .addInterrupted(options.name(), options.finishOnCancel());
         warnIfInHandler();
@@ -102,7 +106,7 @@ final class EffectRetries<T extends @Nullable Object> {
   private void warnIfInHandler() {
     BranchScope scope = context.branch().scope();
     if (scope.belongsToHandler()) {
-      scope.unsettledSteps().warnAboutEffects(context.incarnation::warn);
+      scope.sagas().unsettledSteps().warnAboutEffects(context.incarnation::warn);
     }
   }
 

@@ -4,7 +4,7 @@ import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.ThreadFork;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -80,11 +80,11 @@ record ForkJoin(BranchScheduler scheduler) {
 
   /** Warns if the failure of another branch has ended the retries of this branch's step. */
   static void warnIfRetryAbandoned(Branch branch, Outcome.Join join) {
-    BranchScope.FailedStep step = branch.scope().failedStep();
+    BranchSagas.FailedStep step = branch.sagas().failedStep();
     if (join == Outcome.Join.ALL
         && step != null
         && step.cancelled()
-        && branch.scope().hasObservedCancel(LOST_RACE_REASON)) {
+        && branch.cancellation().hasObservedCancel(LOST_RACE_REASON)) {
       branch
           .incarnation()
           .warn(

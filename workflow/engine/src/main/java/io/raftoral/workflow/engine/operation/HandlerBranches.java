@@ -5,7 +5,6 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.base.EditionFeature;
@@ -16,6 +15,7 @@ import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.CancelledCodeAborted;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
+import io.raftoral.workflow.engine.replica.Ending;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -59,7 +59,8 @@ final class HandlerBranches {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
-      if (thrown instanceof WorkflowCancelledException && branch.scope().wasCancelled()) {
+      Ending ending = Ending.of(thrown, branch);
+      if (ending == Ending.CANCELLED) {
         context.warn(
             RunWarning.UNHANDLED_MESSAGE,
             "the handler of signal "
@@ -68,7 +69,7 @@ final class HandlerBranches {
       } else if (onFailure(registeringBranch, name, thrown)) {
         registeringBranch.requireTurn().interruptWait();
       }
-      if (!(thrown instanceof ContinueAsNew)) {
+      if (ending.isFailure()) {
         recordFailure(branch, registeringBranch.scope(), thrown);
       }
     }
@@ -81,7 +82,7 @@ final class HandlerBranches {
   private void recordFailure(Branch handler, BranchScope registering, Throwable thrown) {
     ClusterCapabilities cluster = context.services().capabilities();
     WorkflowType<?, ?> type = cluster.types().find(context.info().type(), context.info().version());
-    if (registering.isHandlerStepFailure(thrown)
+    if (registering.handlerFailures().isHandlerStepFailure(thrown)
         && FormatFeature.INTERRUPTED_CHILD_WAITS.isIn(cluster.format())
         && type != null
         && CodeAnalysis.of(type).catchesOnlyAtChildWaits(thrown)) {
@@ -89,7 +90,7 @@ final class HandlerBranches {
     }
     ForkJoin.recordEnd(handler, context.toFailure(thrown));
     if (handler.journal().lastNotes().getEndsChildWait()) {
-      registering.stepFailureEndsChildWait = true;
+      registering.handlerFailures().stepFailureEndsChildWait = true;
     }
   }
 
@@ -117,7 +118,7 @@ final class HandlerBranches {
         context,
         () -> {
           T result = CancelledCodeAborted.<T>confine(code);
-          context.branch().scope().rethrowSwallowedCancel();
+          context.branch().cancellation().rethrowSwallowedCancel();
           return result;
         });
   }
@@ -141,7 +142,9 @@ final class HandlerBranches {
                 || thrown instanceof RefusedException);
     if (!isRethrown
         || !continues
-            && (isStep || scope.defersHandlerFailures() || scope.hasHandlerFailure(false))) {
+            && (isStep
+                || scope.handlerFailures().defersHandlerFailures()
+                || scope.handlerFailures().hasHandlerFailure(false))) {
       context.warn(
           RunWarning.HANDLER_FAILED,
           "the handler of signal "
@@ -154,9 +157,9 @@ final class HandlerBranches {
               + "; the history has the details");
     }
     if (isRethrown && isStep) {
-      scope.addHandlerStepFailure(thrown);
+      scope.handlerFailures().addHandlerStepFailure(thrown);
     } else if (isRethrown) {
-      scope.addHandlerFailure(thrown);
+      scope.handlerFailures().addHandlerFailure(thrown);
     }
     return isRethrown;
   }
@@ -169,7 +172,7 @@ final class HandlerBranches {
           (message.update() ? "update " : "signal ")
               + message.name()
               + " was handled after the workflow's code had returned, so the result does not reflect it; await Workflow.handlersFinished() before reading what handlers change");
-    } else if (context.branch().scope().hasPendingContinuation()) {
+    } else if (context.branch().handlerFailures().hasPendingContinuation()) {
       context.warn(
           RunWarning.LATE_MESSAGE,
           (message.update() ? "update " : "signal ")
@@ -184,17 +187,16 @@ final class HandlerBranches {
     T result;
     try {
       result = this.<T>runCode(code);
-    } catch (Incarnation.ThreadDiscarded discarded) {
-      throw discarded;
-    } catch (ContinueAsNew continuation) {
-      // The next run's input is final, so a handler that continued now would lose its changes.
-      cancelHandlers(branch);
-      throwHandlerFailure(branch, true);
-      throw continuation;
     } catch (Throwable thrown) {
-      if (hasOpenHandlers(branch)) {
-        context.suspension().check(branch, thrown);
+      Ending ending = Ending.of(thrown, branch);
+      if (ending.cancelsHandlers() && hasOpenHandlers(branch)) {
+        if (ending.isFailure()) {
+          context.suspension().check(branch, thrown);
+        }
         cancelHandlers(branch);
+      }
+      if (thrown instanceof ContinueAsNew) {
+        throwHandlerFailure(branch, true);
       }
       throw thrown;
     }
@@ -278,7 +280,7 @@ final class HandlerBranches {
 
   /** Throws the exception that one of the branch's signal handlers has thrown, if there is one. */
   static void throwHandlerFailure(Branch branch, boolean includingSteps) {
-    Throwable failure = branch.scope().takeHandlerFailure(includingSteps);
+    Throwable failure = branch.handlerFailures().takeHandlerFailure(includingSteps);
     if (failure != null) {
       throw Interception.<RuntimeException>sneakyThrow(failure);
     }

@@ -113,7 +113,7 @@ final class LastTurn {
   /** Whether pending messages can still be handled before the run ends. */
   boolean mayDelayEnd(Branch main) {
     return tracks(main)
-        && !main.scope().isJournalFull()
+        && !main.limit().isJournalFull()
         && main.incarnation().host().overtakenEnds() < MAX_OVERTAKEN_ENDS;
   }
 

@@ -125,7 +125,7 @@ final class MessageSender {
     }
     StateReader reader = context.services().reader();
     for (long waitedMs = 0; waitedMs < FULL_INBOX_TIMEOUT_MS; waitedMs += PAUSE_MS) {
-      String cancel = branch.scope().pendingCancel();
+      String cancel = branch.cancellation().pendingCancel();
       if (cancel != null && !message.isCancel() && context.has(EditionFeature.CANCELLABLE_SENDS)) {
         return new Outcome.Cancelled(cancel);
       }

@@ -16,6 +16,7 @@ import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
+import io.raftoral.workflow.engine.replica.Ending;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.Reencryption;
@@ -239,7 +240,7 @@ public final class RunCode implements RunProgram {
 
   /** Reports the steps of a child that a compensation of its parent could overtake. */
   private void reportUnsettledSteps(Branch main, boolean completes) {
-    UnsettledSteps steps = main.scope().unsettledSteps();
+    UnsettledSteps steps = main.sagas().unsettledSteps();
     main.incarnation().handlerSteps().moveTo(steps);
     boolean canNote =
         FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format());
@@ -311,7 +312,10 @@ public final class RunCode implements RunProgram {
       return new Operation.End(
           Outcome.Ended.continued(input, next.transfersChildren()), next.value());
     } catch (WorkflowCancelledException cancelled) {
-      RunStatus status = context.wasCancelled() ? RunStatus.CANCELLED : RunStatus.FAILED;
+      RunStatus status =
+          Ending.of(cancelled, context.branch()) == Ending.CANCELLED
+              ? RunStatus.CANCELLED
+              : RunStatus.FAILED;
       return new Operation.End(new Outcome.Ended(status, Result.Failure.of(cancelled)), null);
     } catch (Throwable thrown) {
       // Includes errors such as stack overflows: a misbehaving workflow must fail only itself.

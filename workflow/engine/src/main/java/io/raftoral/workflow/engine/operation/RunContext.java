@@ -17,7 +17,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.base.BulkCheckpoints;
 import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.EffectLookahead;
@@ -25,6 +24,7 @@ import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.VersionMarkers;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
@@ -351,16 +351,16 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     Branch branch = branch();
     try {
       return branch
-          .scope()
+          .sagas()
           .<T, E>runSaga(
               saga -> {
                 T result = steps.run(saga);
-                if (branch.scope().unsettledSteps().hasOutlastedCancel()
-                    && !branch.scope().hasObservedCancel()) {
+                if (branch.sagas().unsettledSteps().hasOutlastedCancel()
+                    && !branch.cancellation().hasObservedCancel()) {
                   // Receives the cancellation that the saga's last step has deferred.
                   sleep(Duration.ZERO);
                 }
-                branch.scope().rethrowSwallowedCancel();
+                branch.cancellation().rethrowSwallowedCancel();
                 if (has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
                   HandlerBranches.throwHandlerFailure(branch, true);
                 }
@@ -375,7 +375,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   @Override
   public <T extends @Nullable Object, E extends Exception> T shielded(Shielded.Call<T, E> code)
       throws E {
-    return branch().scope().runShielded(code);
+    return branch().sagas().runShielded(code);
   }
 
   @Override
@@ -406,7 +406,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
       throw new IllegalStateException(
           "only the main branch of " + info.workflowId() + " can continue as a new run");
     }
-    branch.scope().throwIfStillCancelled();
+    branch.cancellation().throwIfStillCancelled();
     String what = "the input with which " + info.workflowId() + " continues";
     Type type = incarnation.host().code().nextInputType(input);
     if (has(RunFeature.MATCHED_CONTINUE_ARGUMENTS)) {
@@ -538,12 +538,12 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     Integer existing = branch.scope().version(changeId);
     Operation.MarkVersion operation = new Operation.MarkVersion(changeId, newest);
     if (existing != null) {
-      branch.journal().warnIfOutdated(operation, existing);
+      branch.journal().markers().warnIfOutdated(operation, existing);
       return existing;
     }
-    int version = branch.journal().replayVersion(operation);
-    if (version == BranchJournal.NO_VERSION) {
-      version = branch.journal().chooseVersion(operation);
+    int version = branch.journal().markers().replayVersion(operation);
+    if (version == VersionMarkers.NO_VERSION) {
+      version = branch.journal().markers().chooseVersion(operation);
       if (version > 0) {
         branch.journal().produce(new Outcome.VersionMarked(changeId, version));
       }
@@ -724,6 +724,6 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
 
   /** Returns whether a cancellation has been delivered to the current branch. */
   boolean wasCancelled() {
-    return branch().scope().wasCancelled();
+    return branch().cancellation().wasCancelled();
   }
 }

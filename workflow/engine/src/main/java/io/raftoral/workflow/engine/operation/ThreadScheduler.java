@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
@@ -162,13 +163,14 @@ final class ThreadScheduler implements BranchScheduler {
     for (int i = 0; i < count; i++) {
       if (!tasks.get(i).failed()) {
         collectSteps(
-            Objects.requireNonNull(tasks.get(i).scope), join != Outcome.Join.ALL && i != decidedBy);
+            Objects.requireNonNull(tasks.get(i).scope).sagas(),
+            join != Outcome.Join.ALL && i != decidedBy);
       }
     }
     // If one branch had to succeed and all failed, the parent receives the failure of the first.
     int reportedIndex = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
     if (reportedIndex != ForkJoin.NO_DECIDING_BRANCH) {
-      parent.scope().inheritCancel(Objects.requireNonNull(tasks.get(reportedIndex).scope));
+      parent.cancellation().inheritCancel(Objects.requireNonNull(tasks.get(reportedIndex).scope));
     }
     return decidedBy;
   }
@@ -178,8 +180,8 @@ final class ThreadScheduler implements BranchScheduler {
    * that would cancel it. Its saga is only reported, because the code after the join may undo it
    * too.
    */
-  private void collectSteps(BranchScope branch, boolean hasLost) {
-    BranchScope parent = context.branch().scope();
+  private void collectSteps(BranchSagas branch, boolean hasLost) {
+    BranchSagas parent = context.branch().sagas();
     if (branch.lastStep == null) {
       return;
     }

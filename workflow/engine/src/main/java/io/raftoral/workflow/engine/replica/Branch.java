@@ -241,6 +241,22 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     return scope;
   }
 
+  public BranchCancellation cancellation() {
+    return scope.cancellation();
+  }
+
+  public BranchSagas sagas() {
+    return scope.sagas();
+  }
+
+  public HandlerFailures handlerFailures() {
+    return scope.handlerFailures();
+  }
+
+  public JournalLimit limit() {
+    return scope.limit();
+  }
+
   public BranchEffects effects() {
     return effects;
   }
@@ -348,7 +364,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     }
     scope.checkAllowed(operation);
     if (operation.isStep() || operation instanceof Operation.SetTimer) {
-      scope.refuseIfCancelled(operation);
+      cancellation().refuseIfCancelled(operation);
     }
     journal.checkHandlerIsOpen(operation);
     incarnation.beforeOperation();
@@ -426,7 +442,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
       var _ = host.awaitIfOverdue(this, operation, () -> mayRepeatSagaStep(operation, keyPosition));
       // An effect with a recorded intent may already have run. Record that before the cancellation.
       String cancel =
-          operation.isCancellable() && !journal.hasIntent() ? scope.pendingCancel() : null;
+          operation.isCancellable() && !journal.hasIntent() ? cancellation().pendingCancel() : null;
       // Likewise, a recorded task is still running, and the cancellation may have to wait for it.
       outcome =
           cancel != null
@@ -725,7 +741,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** Whether a cancellation is about to end the current operation. */
   boolean isBeingCancelled() {
     Operation operation = currentOperation;
-    return operation != null && operation.isCancellable() && scope.pendingCancel() != null;
+    return operation != null && operation.isCancellable() && cancellation().pendingCancel() != null;
   }
 
   /**
@@ -893,7 +909,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
    */
   long cleanupDelayedUntilMs(long nowMs) {
     Operation operation = currentOperation;
-    if (finished || !scope.isShielded()) {
+    if (finished || !cancellation().isShielded()) {
       return 0;
     }
     if (effects.awaitedPermit() != null || effects.awaitedWorker() != null) {

@@ -324,7 +324,7 @@ public final class BranchEffects {
         journal.annotateNext(EntryNotes.newBuilder().setEffectMayHaveBegun(true).build());
       }
     }
-    String cancel = effect.finishesOnCancel() ? branch.scope().pendingCancel() : null;
+    String cancel = effect.finishesOnCancel() ? branch.cancellation().pendingCancel() : null;
     if (cancel == null || !(outcome instanceof Outcome.EffectDone)) {
       return outcome;
     }
@@ -623,7 +623,7 @@ public final class BranchEffects {
    */
   void interruptIfCancelled() {
     try (ShortLock _ = host.hold()) {
-      if (running != null && running.cancellable && branch.scope().pendingCancel() != null) {
+      if (running != null && running.cancellable && branch.cancellation().pendingCancel() != null) {
         transition(running, running.state.onCancel(running.cancellationWaitMs > 0));
       }
     }

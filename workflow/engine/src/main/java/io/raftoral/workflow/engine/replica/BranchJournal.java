@@ -5,9 +5,7 @@ import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.base.EditionFeature;
-import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -19,7 +17,6 @@ import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
-import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -42,8 +39,6 @@ import org.jspecify.annotations.Nullable;
  * becomes active.
  */
 public final class BranchJournal {
-  /** Indicates that no version marker is recorded. */
-  public static final int NO_VERSION = -1;
 
   private final Branch branch;
   private final RunHost host;
@@ -60,8 +55,8 @@ public final class BranchJournal {
   /** When the entry that was replayed last was first applied, on the group's clock. */
   private long replayedEntryMs;
 
-  /** The change IDs for which {@link #warnIfOutdated} has stored a warning. */
-  private Set<String> outdatedChanges = Set.of();
+  /** Created on first use, since few workflows have markers. */
+  private @Nullable VersionMarkers markers;
 
   /** The notes for the next entry that this branch produces. */
   private EntryNotes nextNotes = EntryNotes.getDefaultInstance();
@@ -92,6 +87,13 @@ public final class BranchJournal {
 
   JournalWriter writer() {
     return writer;
+  }
+
+  public VersionMarkers markers() {
+    if (markers == null) {
+      markers = new VersionMarkers(branch);
+    }
+    return markers;
   }
 
   /** The last position that the thread has replayed or produced. */
@@ -171,129 +173,6 @@ public final class BranchJournal {
   }
 
   /**
-   * Replays the next position if it is the version marker that {@code operation} asks for.
-   *
-   * @return the version; 0 if another outcome is recorded, because the run passed this point before
-   *     the code changed; {@link #NO_VERSION} if nothing is recorded, and the caller must {@link
-   *     #chooseVersion}
-   */
-  public int replayVersion(Operation.MarkVersion operation) {
-    if (isPastHandlerEnd() || host.isProbe() && isPastMarkerAtEnd(operation)) {
-      return 0;
-    }
-    replayOutOfTurnBefore(
-        next ->
-            next == null
-                ? chooseVersion(operation) > 0
-                : next instanceof Outcome.VersionMarked marker
-                    && marker.changeId().equals(operation.changeId()));
-    if (!awaitEntryOrActive(true)) {
-      return NO_VERSION;
-    }
-    boolean isMarker =
-        isOwn(reader.next())
-            && reader.next().outcome() instanceof Outcome.VersionMarked next
-            && next.changeId().equals(operation.changeId());
-    return isMarker && replayEntry(operation) instanceof Outcome.VersionMarked marked
-        ? marked.version()
-        : 0;
-  }
-
-  /**
-   * Chooses the version of a change at the end of the journal; see {@link
-   * Deployments#activeVersion}.
-   *
-   * <p>The answer 0 is not recorded, so that code without the marker can follow the run. Replay
-   * arrives at it again, because the previous outcome is applied before the answer is given, and so
-   * before any later rollout completes.
-   */
-  public int chooseVersion(Operation.MarkVersion operation) {
-    MarkerAnswers.Range earlier = earlierVersion(operation);
-    if (earlier != null) {
-      if (earlier.oldest() != earlier.newest()) {
-        branch
-            .incarnation()
-            .warn(
-                RunWarning.CODE,
-                "earlier branches took different paths at change \""
-                    + operation.changeId()
-                    + "\", and later code takes the newer one; check that no step was repeated or skipped. A marker before the fork gives all branches one answer");
-      }
-      warnIfOutdated(operation, earlier.newest());
-      return Math.min(earlier.newest(), operation.newest());
-    }
-    int version =
-        activeVersion(
-            operation,
-            reader.lastOutcomeMs() == JournalReader.JUST_NOW
-                ? Deployments.NOW
-                : reader.lastOutcomeMs());
-    if (version < operation.newest() && reader.lastOutcomeMs() == JournalReader.JUST_NOW) {
-      awaitOutputCommit();
-      return activeVersion(operation, Deployments.NOW);
-    }
-    if (version < operation.newest() && host.info().origin().queued() != null) {
-      return activeVersion(
-          operation, Math.max(reader.lastOutcomeMs(), services.reader().dispatchedMs(host.info())));
-    }
-    return version;
-  }
-
-  /**
-   * Whether the journal ends here and the owner skips the marker. A probe must see that such a run
-   * needs the old code. A shadow waits for the next entry instead, because its head may lag behind
-   * the rollouts that it compares with.
-   */
-  private boolean isPastMarkerAtEnd(Operation.MarkVersion operation) {
-    MarkerAnswers.Range earlier = earlierVersion(operation);
-    if (earlier != null) {
-      return earlier.newest() == 0 && nextPosition() <= position() + 1;
-    }
-    return nextPosition() <= position() + 1
-        && !services.reader().isQueued(host.info())
-        && activeVersion(
-                operation,
-                Math.max(reader.lastOutcomeMs(), services.reader().dispatchedMs(host.info())))
-            == 0;
-  }
-
-  /**
-   * The answer that another branch has received, which the owner repeats; or null. Each branch
-   * still records its own, so replay does not depend on this rule.
-   */
-  private MarkerAnswers.@Nullable Range earlierVersion(Operation.MarkVersion operation) {
-    return FormatFeature.RUN_WIDE_MARKERS.isIn(services.capabilities().format())
-        ? branch.scope().markerAnswers().find(operation.changeId())
-        : null;
-  }
-
-  /** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */
-  public void warnIfOutdated(Operation.MarkVersion operation, int version) {
-    if (version < operation.newest()
-        && !outdatedChanges.contains(operation.changeId())
-        && isLive()
-        && version < activeVersion(operation, Deployments.NOW)) {
-      outdatedChanges = new HashSet<>(outdatedChanges);
-      outdatedChanges.add(operation.changeId());
-      branch
-          .incarnation()
-          .warn(
-              RunWarning.CODE,
-              "the run stays on the old code path of change \""
-                  + operation.changeId()
-                  + "\", because it first passed that marker before the change was deployed."
-                  + " A loop takes the change after continueAsNew");
-    }
-  }
-
-  private int activeVersion(Operation.MarkVersion operation, long lastEventMs) {
-    return services
-        .capabilities()
-        .deployments()
-        .activeVersion(host.info(), operation.changeId(), operation.newest(), lastEventMs);
-  }
-
-  /**
    * Replays the next position, or produces its outcome once the awaited event has occurred. The
    * branch does not become active while it waits, so a waiting run need not be rebuilt when its
    * owner changes.
@@ -345,11 +224,12 @@ public final class BranchJournal {
             branch, operation, () -> !canProduce() || interrupted.getAsBoolean())) {
       return null;
     }
-    Outcome eventOutcome = branch.scope().pendingCancel() == null ? event.pollBeforeCommit() : null;
+    Outcome eventOutcome =
+        branch.cancellation().pendingCancel() == null ? event.pollBeforeCommit() : null;
     if (eventOutcome != null || !awaitOutputCommitUnless(interrupted)) {
       return eventOutcome;
     }
-    String cancel = operation.isCancellable() ? branch.scope().pendingCancel() : null;
+    String cancel = operation.isCancellable() ? branch.cancellation().pendingCancel() : null;
     return cancel == null || event.defersCancel() ? event.poll() : new Outcome.Cancelled(cancel);
   }
 
@@ -403,7 +283,7 @@ public final class BranchJournal {
    *     an event
    * @return whether the position is recorded; if so, its entry has been loaded
    */
-  private boolean awaitEntryOrActive(boolean activate) {
+  boolean awaitEntryOrActive(boolean activate) {
     branch.incarnation().checkAlive();
     if (hasBeenActive()) {
       blocker.checkMayContinue();
@@ -474,7 +354,7 @@ public final class BranchJournal {
   }
 
   /** Whether an entry names this branch. */
-  private boolean isOwn(JournalEntry entry) {
+  boolean isOwn(JournalEntry entry) {
     BranchTurn turn = branch.turn();
     return entry.tag().branch().equals(turn == null ? BranchPath.MAIN : turn.entryPath());
   }
@@ -734,7 +614,7 @@ public final class BranchJournal {
 
   /** Returns all notes for the next entry, and clears them. */
   EntryNotes takeNotes() {
-    EntryNotes notes = branch.scope().withCompensation(nextNotes);
+    EntryNotes notes = branch.sagas().withCompensation(nextNotes);
     nextNotes = EntryNotes.getDefaultInstance();
     return writer.warnings().moveTo(notes);
   }
@@ -776,7 +656,7 @@ public final class BranchJournal {
 
   /** Accounts for an outcome that was replayed or produced. */
   private void count(Outcome outcome, long bytes) {
-    branch.incarnation().countPosition(branch.scope().isItem(), bytes);
+    branch.incarnation().countPosition(branch.limit().isItem(), bytes);
     if (!(outcome instanceof Outcome.Received)) {
       hasIntentEntry = outcome instanceof Outcome.EffectIntent;
     }

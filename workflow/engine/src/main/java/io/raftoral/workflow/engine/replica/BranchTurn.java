@@ -228,8 +228,8 @@ public final class BranchTurn {
 
   /** Cancels this branch, and its descendants unless they are part of its cleanup. */
   public void cancel(String reason) {
-    branch.scope().cancel(reason);
-    if (branch.scope().isOwnCancelPending()) {
+    branch.cancellation().cancel(reason);
+    if (branch.cancellation().isOwnCancelPending()) {
       cancelChildren(reason);
     }
     branch.effects().interruptIfCancelled();
@@ -312,7 +312,7 @@ public final class BranchTurn {
 
   /** Whether a lost race or the end of the parent is about to cancel the current wait. */
   private boolean isLosing() {
-    return branch.scope().isOwnCancelPending()
+    return branch.cancellation().isOwnCancelPending()
         && waiter != null
         && waiter.operation().isCancellable();
   }
@@ -397,17 +397,17 @@ public final class BranchTurn {
    * cancellation instead.
    */
   public void resumeAfterWait() {
-    boolean wasCancelled = branch.scope().isOwnCancelPending();
+    boolean wasCancelled = branch.cancellation().isOwnCancelPending();
     resume();
     if (!wasCancelled) {
-      branch.scope().throwIfOwnCancelPending();
+      branch.cancellation().throwIfOwnCancelPending();
     }
   }
 
   void resumeAfterEffect() {
-    boolean wasCancelled = branch.scope().isOwnCancelPending();
+    boolean wasCancelled = branch.cancellation().isOwnCancelPending();
     resume();
-    cancelledWhileDeferred = !wasCancelled && branch.scope().isOwnCancelPending();
+    cancelledWhileDeferred = !wasCancelled && branch.cancellation().isOwnCancelPending();
   }
 
   /**
@@ -458,7 +458,7 @@ public final class BranchTurn {
         return granted == Grant.ENTRY ? journal.replayEntry(operation) : null;
       }
       journal.blocker().checkMayContinue();
-      boolean cancelled = branch.scope().isOwnCancelPending();
+      boolean cancelled = branch.cancellation().isOwnCancelPending();
       Outcome eventOutcome = journal.poll(operation, event, this::isGranted);
       if (eventOutcome != null
           && journal.lockAndTryActivate()
@@ -478,7 +478,7 @@ public final class BranchTurn {
    * branch's change count increases when the caller should try again.
    */
   public boolean tryAcquireFor(InboxEntry message) {
-    return tryAcquireFor(new Outcome.Received(message), branch.scope().isOwnCancelPending());
+    return tryAcquireFor(new Outcome.Received(message), branch.cancellation().isOwnCancelPending());
   }
 
   /** Takes the turn to append an event, unless the event is outdated or another one comes first. */
@@ -492,7 +492,7 @@ public final class BranchTurn {
     }
     // The loser of a race must not consume a message.
     BranchTurn predecessor =
-        wasCancelled != branch.scope().isOwnCancelPending()
+        wasCancelled != branch.cancellation().isOwnCancelPending()
             ? this
             : turns
                 .eventOrder()

@@ -263,7 +263,7 @@ final class RunDeadline {
       for (Branch branch : incarnation.branches()) {
         if (branch.currentOperation() instanceof Operation.Wait wait
             && wait.purpose() == Operation.Purpose.CHILD
-            && branch.scope().isShielded()) {
+            && branch.cancellation().isShielded()) {
           ids.add(wait.name());
         }
       }
@@ -428,7 +428,7 @@ final class RunDeadline {
               "the run used up the hour after its timeout, so its remaining compensations were skipped;"
                   + " find them in its history, and undo their work by hand",
               1));
-    } else if (open.stream().anyMatch(BranchScope::isShielded)) {
+    } else if (open.stream().anyMatch(scope -> scope.cancellation().isShielded())) {
       warnings.add(
           new RunWarning(
               RunWarning.COMPENSATION_INCOMPLETE,

@@ -94,9 +94,9 @@ public final class Suspension {
     if (!isListed(thrown) || exempt.contains(thrown)) {
       return false;
     }
-    if (host.isTimedOut() && !branch.scope().isCompensating()) {
+    if (host.isTimedOut() && !branch.sagas().isCompensating()) {
       // No fix has arrived in time. The exception replaces the cancellation, and unwinds the sagas.
-      branch.scope().markCancelDelivered();
+      branch.cancellation().markCancelDelivered();
       return false;
     }
     return true;

@@ -115,7 +115,7 @@ public final class ThreadFork {
       limitLifted = true;
       for (int i = 0; i < branches.size(); i++) {
         if (i != decidedBy && !branches.get(i).isFinished()) {
-          branches.get(i).scope().cancel(reason);
+          branches.get(i).cancellation().cancel(reason);
         }
       }
       // Propagate the cancellation to the branches that they have forked.

@@ -1,0 +1,238 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.ApplicationFrames;
+import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.wire.RunFeature;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a branch's code receives a cancellation. The <i>outer</i> cancellation is that of
+ * the run or an ancestor. The branch's <i>own</i> one comes from a join, or from the end of the
+ * code that registered a handler. Each is pending until it is delivered, and a shield defers both.
+ * Confined to the branch's thread unless noted otherwise.
+ */
+public final class BranchCancellation {
+  /** How often cancelled code may catch its cancellation in edition 2. */
+  private static final int MAX_REFUSALS = 100;
+
+  private final Branch branch;
+  private final RunHost host;
+  private final @Nullable BranchCancellation parent;
+
+  /** Whether this branch is part of a compensation or a shielded block of an ancestor. */
+  private final boolean forkedInShield;
+
+  /**
+   * The number of nested compensations and shielded blocks. No cancellation is delivered until it
+   * is zero.
+   */
+  private int shieldDepth;
+
+  /** Why this branch was cancelled, or null. Written by the parent's thread. */
+  private volatile @Nullable String ownCancelReason;
+
+  /**
+   * Whether the cancellation of the run or an ancestor has been delivered. It does not interrupt
+   * later operations.
+   */
+  private boolean outerCancelDelivered;
+
+  /** Whether this branch's own cancellation has been delivered. */
+  private boolean ownCancelDelivered;
+
+  /** The reason of the cancellation that this branch's code has received, or null. */
+  private @Nullable String observedCancel;
+
+  private int refusals;
+
+  private boolean hasRefusedStep;
+
+  BranchCancellation(
+      Branch branch, RunHost host, @Nullable BranchCancellation parent, boolean isHandler) {
+    this.branch = branch;
+    this.host = host;
+    this.parent = parent;
+    // In edition 2, a handler is not part of the cleanup during which its message arrives.
+    BranchCancellation enclosing =
+        isHandler && host.info().has(EditionFeature.UNSHIELDED_HANDLERS) ? null : parent;
+    forkedInShield =
+        parent != null && (parent.forkedInShield || enclosing != null && enclosing.shieldDepth > 0);
+    outerCancelDelivered = forkedInShield || enclosing != null && enclosing.wasCancelled();
+  }
+
+  /** Records that the code receives a cancellation, and returns the exception to throw. */
+  WorkflowCancelledException deliver(String reason) {
+    observedCancel = reason;
+    if (reason.equals(host.cancelReason()) && !branch.scope().belongsToHandler()) {
+      branch.incarnation().markCutShort();
+    }
+    markCancelDelivered();
+    return new WorkflowCancelledException(reason);
+  }
+
+  /** The reason of a cancellation that has not been delivered and can be now, or null. */
+  public @Nullable String pendingCancel() {
+    if (shieldDepth > 0) {
+      return null;
+    }
+    String outer =
+        outerCancelDelivered
+            ? null
+            : parent == null ? host.cancelReason() : parent.requestedCancelReason();
+    return outer != null ? outer : ownCancelDelivered ? null : ownCancelReason;
+  }
+
+  /**
+   * Whether the branch itself was cancelled, and has yet to see that. Deterministic in a
+   * cooperative run.
+   */
+  public boolean isOwnCancelPending() {
+    return ownCancelReason != null && !ownCancelDelivered && shieldDepth == 0;
+  }
+
+  /** Delivers this branch's own cancellation without an entry, which replay does not need. */
+  void throwIfOwnCancelPending() {
+    if (isOwnCancelPending()) {
+      throw deliver(String.valueOf(ownCancelReason));
+    }
+  }
+
+  private @Nullable String requestedCancelReason() {
+    String own = ownCancelReason;
+    return own != null
+        ? own
+        : parent == null ? host.cancelReason() : parent.requestedCancelReason();
+  }
+
+  /** Records that the cancellation has been delivered to the workflow code. */
+  public void markCancelDelivered() {
+    outerCancelDelivered = true;
+    ownCancelDelivered = true;
+  }
+
+  /** Takes over the cancellation of the branch whose result a join reports. */
+  public void inheritCancel(BranchScope reportedScope) {
+    BranchCancellation reported = reportedScope.cancellation();
+    if (reported.observedCancel != null) {
+      observedCancel = reported.observedCancel;
+    }
+    // A shielded branch counts as cancelled although it has received nothing. Before format 6, a
+    // fork in a compensation therefore hid a later cancellation.
+    boolean hidesCancel =
+        reportedScope.sagas().isForkedByCompensation()
+            && !host.info().has(RunFeature.CANCEL_AFTER_COMPENSATION_FORK);
+    if (reported.observedCancel != null
+        || reported.wasCancelled() && (!reported.forkedInShield || hidesCancel)) {
+      markCancelDelivered();
+    }
+  }
+
+  /** Whether this branch's code has received a cancellation. */
+  public boolean hasObservedCancel() {
+    return observedCancel != null;
+  }
+
+  /** Whether the latest cancellation that this branch's code has received had this reason. */
+  public boolean hasObservedCancel(String reason) {
+    return reason.equals(observedCancel);
+  }
+
+  /**
+   * In edition 2, throws the cancellation again instead of starting an unshielded step or wait.
+   * Replay needs no entry for that.
+   */
+  public void refuseIfCancelled(Operation operation) {
+    if (shieldDepth == 0
+        && observedCancel != null
+        && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
+      if (!EditionFeature.PERSISTENT_CANCELLATION.isIn(host.code().edition())) {
+        branch
+            .journal()
+            .blocker()
+            .blockUnlessRecorded(
+                RunProblem.of(
+                    RunProblem.Kind.DIVERGED,
+                    "the run is cancelled and has edition 2, which would skip the unshielded cleanup of this edition 1 code; deploy the edition 2 code again"));
+      }
+      if (operation.isStep()) {
+        hasRefusedStep = true;
+        branch
+            .incarnation()
+            .warn(
+                RunWarning.STEP_REFUSED,
+                "\""
+                    + operation.describe(_ -> "").strip()
+                    + "\" at "
+                    + ApplicationFrames.line()
+                    + " was not started, because the code is cancelled; rethrow WorkflowCancelledException, and put cleanup in Workflow.shielded");
+      }
+      throwIfStillCancelled();
+    }
+  }
+
+  /** In edition 2, throws the cancellation that the code has received earlier, if there is one. */
+  public void throwIfStillCancelled() {
+    if (observedCancel != null && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
+      branch.incarnation().checkAlive();
+      if (++refusals >= MAX_REFUSALS) {
+        throw new CancelledCodeAborted(observedCancel);
+      }
+      throw new WorkflowCancelledException(observedCancel);
+    }
+  }
+
+  /**
+   * Called when the code of a branch or a saga body returns. In edition 2, work that a cancellation
+   * has cut short must not count as done. Only the main code and handlers may turn the cancellation
+   * into a result, and only if they have tried no further step.
+   */
+  public void rethrowSwallowedCancel() {
+    if (shieldDepth == 0
+        && (hasRefusedStep || parent != null && !branch.scope().isHandler())
+        && observedCancel != null
+        && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
+      throw new WorkflowCancelledException(observedCancel);
+    }
+  }
+
+  /** Whether this is a compensation or shielded code. Other threads may ask during an operation. */
+  boolean isShielded() {
+    return shieldDepth > 0 || forkedInShield;
+  }
+
+  /**
+   * Whether the run's cancellation cannot interrupt this branch: it is shielded, or has already
+   * received it. Not deterministic.
+   */
+  public boolean isCleaningUp() {
+    return isShielded() || host.cancelReason() != null && pendingCancel() == null;
+  }
+
+  public boolean wasCancelled() {
+    return outerCancelDelivered || ownCancelDelivered;
+  }
+
+  /**
+   * Requests the cancellation of this branch, because another branch has decided the join. Any
+   * thread.
+   */
+  public void cancel(String reason) {
+    ownCancelReason = reason;
+  }
+
+  void enterShield() {
+    shieldDepth++;
+  }
+
+  void leaveShield() {
+    shieldDepth--;
+  }
+
+  /** Whether this branch itself, rather than an ancestor, has entered a shield. */
+  boolean hasOwnShield() {
+    return shieldDepth > 0;
+  }
+}

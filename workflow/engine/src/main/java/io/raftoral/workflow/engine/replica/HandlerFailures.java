@@ -1,0 +1,89 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.wire.RunFeature;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds what a branch's signal handlers have thrown, until that branch can rethrow it. From edition
+ * 2, that is only ever a {@link ContinueAsNew}.
+ */
+public final class HandlerFailures {
+  private final Branch branch;
+  private final RunHost host;
+
+  /**
+   * An exception that a signal handler has thrown, and that has yet to be rethrown in this branch.
+   */
+  private volatile @Nullable Throwable handlerFailure;
+
+  /**
+   * Like {@link #handlerFailure}, for a handler's failed step. It must not pass for the failure of
+   * one of this branch's steps, so only a wait or the end of a saga body or branch rethrows it.
+   */
+  private @Nullable Throwable handlerStepFailure;
+
+  /** Whether a wait for a child rethrows {@link #handlerStepFailure} too. */
+  public boolean stepFailureEndsChildWait;
+
+  HandlerFailures(Branch branch, RunHost host) {
+    this.branch = branch;
+    this.host = host;
+  }
+
+  /**
+   * Keeps the first exception of this branch's signal handlers. The journal records all of them.
+   */
+  public void addHandlerFailure(Throwable thrown) {
+    if (handlerFailure == null) {
+      handlerFailure = thrown;
+    }
+  }
+
+  /** Keeps the first failed step of this branch's signal handlers. */
+  public void addHandlerStepFailure(Throwable thrown) {
+    if (handlerStepFailure == null) {
+      handlerStepFailure = thrown;
+    }
+  }
+
+  /** Whether this is the failed step that the branch has yet to rethrow. */
+  public boolean isHandlerStepFailure(Throwable thrown) {
+    return thrown.equals(handlerStepFailure);
+  }
+
+  /** Whether the exceptions of handlers have to wait, because they would abandon cleanup. */
+  public boolean defersHandlerFailures() {
+    boolean inCleanup =
+        host.info().has(EditionFeature.SHIELDS_DEFER_HANDLER_FAILURES)
+            ? branch.cancellation().hasOwnShield()
+            : branch.sagas().hasOwnCompensation();
+    return inCleanup && host.info().has(RunFeature.DEFERRED_HANDLER_FAILURES);
+  }
+
+  /** Whether a handler has fixed the next run's input, and this branch has yet to end the run. */
+  public boolean hasPendingContinuation() {
+    return handlerFailure instanceof ContinueAsNew;
+  }
+
+  /** Whether an exception of a signal handler can be rethrown now. */
+  public boolean hasHandlerFailure(boolean includingSteps) {
+    return (handlerFailure != null || includingSteps && handlerStepFailure != null)
+        && !defersHandlerFailures();
+  }
+
+  /** Returns and clears an exception of a signal handler; null if none can be rethrown now. */
+  public @Nullable Throwable takeHandlerFailure(boolean includingSteps) {
+    if (!hasHandlerFailure(includingSteps)) {
+      return null;
+    }
+    Throwable failure = handlerFailure;
+    handlerFailure = null;
+    if (failure == null) {
+      failure = handlerStepFailure;
+      handlerStepFailure = null;
+      stepFailureEndsChildWait = false;
+    }
+    return failure;
+  }
+}

@@ -1,0 +1,116 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.wire.RunFeature;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the journal limit to one branch. A <i>bounded</i> {@code all} has more branches than its
+ * concurrency limit. Those branches are its <i>items</i>. Items and compensations get extra
+ * capacity. Confined to the branch's thread.
+ */
+public final class JournalLimit {
+  /**
+   * The positions that items of bounded {@code all} calls may use, as a multiple of the journal
+   * limit.
+   */
+  private static final int ITEM_ALLOWANCE = 20;
+
+  private final Branch branch;
+  private final RunHost host;
+  private final RunLimits limits;
+
+  /** Remembers that the limit was reached. A handler uses that of the branch that registered it. */
+  private final JournalLimit home;
+
+  /** Whether the branch is, or descends from, an item of a bounded {@code all}. */
+  private final boolean item;
+
+  /** The error message, set once the journal is full. */
+  private @Nullable String limitReached;
+
+  /**
+   * The error message, set once the extra journal capacity for saga compensation is exhausted too.
+   */
+  private @Nullable String compensationLimitReached;
+
+  JournalLimit(
+      Branch branch,
+      RunHost host,
+      RunLimits limits,
+      @Nullable JournalLimit parent,
+      BranchScope.Kind kind) {
+    this.branch = branch;
+    this.host = host;
+    this.limits = limits;
+    home = kind == BranchScope.Kind.HANDLER && parent != null ? parent : this;
+    item = kind == BranchScope.Kind.ITEM || parent != null && parent.item;
+  }
+
+  /** Throws again if the code has already been told that the journal is full. */
+  void checkNotReached() {
+    String message = hasCompensationCapacity() ? home.compensationLimitReached : home.limitReached;
+    if (message != null) {
+      throw new LimitExceededException(message);
+    }
+  }
+
+  /** The outcome of an operation that finds the journal full. */
+  Outcome fullJournal() {
+    return new Outcome.LimitReached(
+        "the journal of "
+            + host.info().workflowId()
+            + " has reached its limit of "
+            + (maxJournal() + (item ? itemAllowance() : 0))
+            + " positions; split the work into several runs");
+  }
+
+  /** Records that the code has reached the limit, and returns the exception to throw. */
+  LimitExceededException deliver(String message) {
+    if (hasCompensationCapacity()) {
+      home.compensationLimitReached = message;
+    } else {
+      home.limitReached = message;
+    }
+    return new LimitExceededException(message);
+  }
+
+  /** Whether the journal has no capacity for another operation. */
+  public boolean isJournalFull() {
+    // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use
+    // one more.
+    Incarnation incarnation = branch.incarnation();
+    long exemptPositions =
+        item ? itemAllowance() : Math.min(itemAllowance(), incarnation.itemPositionCount());
+    return incarnation.positionCount() - exemptPositions - incarnation.exemptPositionCount() + 2
+        >= maxJournal();
+  }
+
+  private long itemAllowance() {
+    return (long) ITEM_ALLOWANCE * limits.maxJournal();
+  }
+
+  /** How many more positions the items of a bounded {@code all} could use. */
+  public long remainingItemPositions() {
+    return itemAllowance() + maxJournal() - branch.incarnation().positionCount();
+  }
+
+  boolean isItem() {
+    return item;
+  }
+
+  /** The journal limit, which is doubled for saga compensation. */
+  private long maxJournal() {
+    return hasCompensationCapacity() ? 2L * limits.maxJournal() : limits.maxJournal();
+  }
+
+  /**
+   * Whether the branch is compensating and gets extra journal capacity. Runs of the first format
+   * get none.
+   */
+  private boolean hasCompensationCapacity() {
+    return branch.sagas().isCompensating() && host.info().has(RunFeature.COMPENSATION_AT_LIMITS);
+  }
+}
