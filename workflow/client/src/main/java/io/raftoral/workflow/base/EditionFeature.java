@@ -94,6 +94,21 @@ public enum EditionFeature {
    */
   STABLE_IDEMPOTENCY_KEYS(3),
 
+  /** Messages that arrive after {@code continueAsNew} was called are left to the next run. */
+  MESSAGES_FOLLOW_CONTINUATION(3),
+
+  /** A saga compensates fully if a handler, or one of its compensations, continues as new. */
+  CONTINUATIONS_COMPENSATE(3),
+
+  /** Handlers start while the cleanup of cancelled handlers or branches awaits a condition. */
+  MESSAGES_FOR_WAITING_CLEANUP(3),
+
+  /** Shielded code does not let a loser keep its saga, start further items or await a child. */
+  LOSERS_STOP(3),
+
+  /** A cancelled {@code any} throws the cancellation, even if its first branch has failed. */
+  CANCELLED_ANY(3),
+
   /** A run is warned if its successful end cancels a child that it has not awaited. */
   UNAWAITED_CHILD_WARNINGS(3),
 

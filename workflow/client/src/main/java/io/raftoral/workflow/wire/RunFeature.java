@@ -156,6 +156,12 @@ public enum RunFeature {
 
   /** A version marker or an update's rejection can follow the out-of-turn entries of its turn. */
   DECISIONS_AFTER_OUT_OF_TURN_ENTRIES(Format.EIGHTH, Scope.JOURNAL),
+
+  /** Handlers start if cancelled handlers or branches could otherwise never end their cleanup. */
+  MESSAGES_FOR_STUCK_CLEANUP(Format.NINTH, Scope.JOURNAL),
+
+  /** The refusal of a bounded {@code all} with too many items does not count as a full journal. */
+  STEPS_AFTER_REFUSED_ITEMS(Format.NINTH, Scope.JOURNAL),
   ;
 
   /** Which runs have a feature. */
