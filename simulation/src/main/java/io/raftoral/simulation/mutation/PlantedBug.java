@@ -584,8 +584,8 @@ public enum PlantedBug {
       Profile.WAKEUPS,
       new CallAnswers(Names.OPERATION + "HandlerBranches", "finishHandlers", "has", 1)),
   EDITION_2_STARTS_TOO_EARLY(
-      "edition 2 code gets an edition 1 run in a new cluster",
-      new Returns(Names.CLUSTER + "EditionRollout", "isPending", 0)),
+      "code gets a run of an older edition in a new cluster",
+      new Returns(Names.CLUSTER + "EditionRollout", "pendingEdition", 0)),
   ROLLBACK_CHANGES_KEYS(
       "the retries of an edition 3 run get new idempotency keys after a rollback to older code",
       Profile.DEPLOY,
