@@ -11,8 +11,6 @@ import java.lang.classfile.Annotation;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.MethodModel;
-import java.lang.classfile.Opcode;
-import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.reflect.AccessFlag;
 import java.util.HashSet;
 import java.util.List;
@@ -63,35 +61,27 @@ final class EffectChecks {
     return checks.referencedMethods;
   }
 
-  /** Requires a time limit on each side effect of a workflow class that is not overridden. */
+  /**
+   * Requires a time limit on each side effect of a workflow class that is not overridden. A bridge
+   * method is a side effect too, with the defaults of its own class.
+   */
   static void checkTimeLimits(ClassIndex index, List<ClassModel> lineage, Problems problems) {
-    Set<String> overridden = new HashSet<>();
+    Set<String> inSubclasses = new HashSet<>();
+    Set<String> reported = new HashSet<>();
     for (ClassModel owner : lineage) {
       for (MethodModel method : owner.methods()) {
         String name = method.methodName().stringValue();
         boolean isVirtual = !ClassIndex.isStatic(method) && !method.flags().has(AccessFlag.PRIVATE);
-        boolean isBridge = method.flags().has(AccessFlag.BRIDGE);
-        if (isBridge && callsSuper(method)
-            || isVirtual && !overridden.add(name + method.methodType())) {
-          continue;
-        }
-        if (Annotated.has(method, "SideEffect") && !isBridge && !isBody(method)) {
+        boolean isOverridden = isVirtual && !inSubclasses.add(name + method.methodType());
+        if (Annotated.has(method, "SideEffect") && !isOverridden && !isBody(method)) {
           DeclaredOptions options =
               new DeclaredOptions(index, new ClassIndex.Declared(owner, method));
-          if (!options.hasTimeLimit()) {
+          if (!options.hasTimeLimit() && reported.add(options.missingTimeLimit())) {
             problems.add(owner, name, options.missingTimeLimit());
           }
         }
       }
     }
-  }
-
-  private static boolean callsSuper(MethodModel bridge) {
-    return bridge.code().stream()
-        .flatMap(code -> code.elementStream())
-        .anyMatch(
-            each ->
-                each instanceof InvokeInstruction call && call.opcode() == Opcode.INVOKESPECIAL);
   }
 
   /** Whether this is a side effect body that the weaver has generated. */

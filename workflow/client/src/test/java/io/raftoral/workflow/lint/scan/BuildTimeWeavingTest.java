@@ -126,8 +126,22 @@ class BuildTimeWeavingTest {
     assertMissed(body, "Base", "pay");
   }
 
-  private void assertMissed(String body, String inAnotherModule, String unrecorded)
-      throws Exception {
+  @Test
+  void editionThreeRejectsACallThatTheBuildDidNotWeave() throws Exception {
+    String body =
+        """
+        static class Base { @SideEffect(timeout = "1s") void pay() {} }
+        @DistributedWorkflow(edition = 3) static class Sale extends Base {
+          @SideEffect(timeout = "1s") void own() {}
+          public void run() { own(); pay(); }
+        }
+        """;
+    assertThat(scanWovenWithout(body, "Base").findings())
+        .extracting(Finding::member)
+        .containsExactly("pay");
+  }
+
+  private Scan.Result scanWovenWithout(String body, String inAnotherModule) throws Exception {
     Programs.assertCompiles(
         Programs.compile(
             directory, List.of(new Program("Shop", "", body, 2)), List.of("-proc:none")));
@@ -138,12 +152,16 @@ class BuildTimeWeavingTest {
 
     var classes = ClassSource.of(directory);
     var index = new ClassIndex(classes.or(ClassSource.of(getClass().getClassLoader())));
-    Scan.Result result =
-        Scan.of(
-            index,
-            Objects.requireNonNull(index.find("Shop$Sale")),
-            each -> classes.bytes(each) != null,
-            KnownCalls.SHIPPED);
+    return Scan.of(
+        index,
+        Objects.requireNonNull(index.find("Shop$Sale")),
+        each -> classes.bytes(each) != null,
+        KnownCalls.SHIPPED);
+  }
+
+  private void assertMissed(String body, String inAnotherModule, String unrecorded)
+      throws Exception {
+    Scan.Result result = scanWovenWithout(body, inAnotherModule);
 
     assertThat(result.findings()).isEmpty();
     assertThat(result.notes().stream().map(Finding::member).collect(Collectors.joining()))

@@ -9,6 +9,7 @@ import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.javac.WorkflowProcessor;
 import io.raftoral.workflow.lint.scan.Programs.Program;
+import io.raftoral.workflow.weave.WeaveMain;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.URL;
@@ -86,8 +87,11 @@ class EditionThreeLintTest {
     Path classes = Files.createDirectory(directory.resolve("classes"));
     Programs.assertCompiles(Programs.compile(classes, programs(), List.of("-proc:none")));
     Programs.assertCompiles(Programs.compile(classes, REGISTERED_ONLY, List.of("-proc:none")));
-    loader =
-        new URLClassLoader(new URL[] {classes.toUri().toURL()}, Programs.class.getClassLoader());
+    loader = loaderOf(classes);
+  }
+
+  private static URLClassLoader loaderOf(Path classes) throws IOException {
+    return new URLClassLoader(new URL[] {classes.toUri().toURL()}, Programs.class.getClassLoader());
   }
 
   @AfterAll
@@ -113,12 +117,28 @@ class EditionThreeLintTest {
   @ParameterizedTest
   @MethodSource("programs")
   void registrationRejectsWhatJavacRejects(Program program) throws Exception {
+    assertRegistration(loader, program);
+  }
+
+  private static void assertRegistration(ClassLoader classes, Program program) throws Exception {
     if (isRejected(program)) {
-      assertThatThrownBy(() -> register(program))
+      assertThatThrownBy(() -> register(classes, program))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(phrase(program));
     } else {
-      assertThat(register(program).edition()).isEqualTo(3);
+      assertThat(register(classes, program).edition()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void buildTimeWeavingChangesNoFindingAboutTimeLimitsAndRetries(@TempDir Path output)
+      throws Exception {
+    List<Program> programs =
+        programs().stream().takeWhile(each -> !each.name().equals("Clock")).toList();
+    Programs.assertCompiles(Programs.compile(output, programs, List.of("-proc:none")));
+    WeaveMain.weave(output);
+    try (URLClassLoader woven = loaderOf(output)) {
+      assertThat(programs).allSatisfy(each -> assertRegistration(woven, each));
     }
   }
 
@@ -149,9 +169,10 @@ class EditionThreeLintTest {
         .hasMessageContaining("its input would be lost");
   }
 
-  private static WorkflowType<?, ?> register(Program program) throws ReflectiveOperationException {
+  private static WorkflowType<?, ?> register(ClassLoader classes, Program program)
+      throws ReflectiveOperationException {
     Class<?> type =
-        loader.loadClass(program.name() + (program.body().contains("Derived") ? "$Derived" : ""));
+        classes.loadClass(program.name() + (program.body().contains("Derived") ? "$Derived" : ""));
     if (!program.body().contains("WorkflowType.of(")) {
       return WorkflowType.of(type);
     }

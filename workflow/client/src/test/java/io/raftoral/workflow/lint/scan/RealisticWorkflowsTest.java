@@ -16,6 +16,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the lint on realistic order, payment and onboarding workflows with helpers, records and
@@ -37,8 +39,9 @@ class RealisticWorkflowsTest {
     return falseNegatives;
   }
 
-  private List<String> findFalsePositives(String file) throws IOException {
-    List<Program> programs = Programs.read(file);
+  private List<String> findFalsePositives(String file, int edition) throws IOException {
+    List<Program> programs =
+        Programs.read(file).stream().map(each -> each.inEdition(edition)).toList();
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     List<String> falsePositives = new ArrayList<>();
     for (Program program : programs) {
@@ -57,11 +60,12 @@ class RealisticWorkflowsTest {
     assertThat(findFalseNegatives("kinds-nondeterministic.txt")).isEmpty();
   }
 
-  @Test
-  void deterministicWorkflowsAreAccepted() throws IOException {
-    assertThat(findFalsePositives("teams-innocent.txt")).isEmpty();
-    assertThat(findFalsePositives("later-innocent.txt")).isEmpty();
-    assertThat(findFalsePositives("kinds-innocent.txt")).isEmpty();
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void deterministicWorkflowsAreAccepted(int edition) throws IOException {
+    assertThat(findFalsePositives("teams-innocent.txt", edition)).isEmpty();
+    assertThat(findFalsePositives("later-innocent.txt", edition)).isEmpty();
+    assertThat(findFalsePositives("kinds-innocent.txt", edition)).isEmpty();
   }
 
   /** An existing service must still start after an upgrade. */
