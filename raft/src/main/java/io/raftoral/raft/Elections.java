@@ -270,7 +270,7 @@ final class Elections {
   }
 
   /** Whether one of the entries {@code [from, to)} is a membership change. */
-  private boolean hasConfChange(long from, long to) {
+  boolean hasConfChange(long from, long to) {
     long next = from;
     while (next < to) {
       List<Entry> page = core.log().entries(next, to, SCAN_PAGE_BYTES);

@@ -278,6 +278,7 @@ final class Leader implements Role {
   /** The state machine has applied everything up to {@code index}. */
   void applied(long index) {
     uncommitted.freeUpTo(index);
+    reads.unpark(); // A readmission may have waited for a membership change.
     leaveJointIfDue();
   }
 

@@ -51,11 +51,14 @@ final class Reads {
   private final SortedMap<Long, Readmission> readmissions = new TreeMap<>();
   // The first round of each recent tick, oldest first, for as long as a lease can last.
   private final Deque<HeartbeatTick> heartbeatTicks = new ArrayDeque<>();
+  // The end of the log when this leader was elected.
+  private final long inheritedIndex;
   private long round;
 
   Reads(RaftCore core, Leader leader) {
     this.core = core;
     this.leader = leader;
+    inheritedIndex = core.log().lastIndex();
     noteRound();
   }
 
@@ -188,8 +191,9 @@ final class Reads {
 
   /**
    * Returns the highest index stored by a quorum without this member. If the others cannot form a
-   * quorum, as in a group of two, it is enough that all of them have stored it: no node remains to
-   * which the member could have made a conflicting promise.
+   * quorum, as in a group of two, it is enough that all of them have stored it, provided that the
+   * membership is current: no node then remains to which the member could have made a conflicting
+   * promise.
    */
   private long heldWithout(long member) {
     long lowestMatch = Long.MAX_VALUE;
@@ -197,10 +201,24 @@ final class Reads {
       lowestMatch =
           voter == member ? lowestMatch : Math.min(lowestMatch, leader.replication().match(voter));
     }
-    long lowestMatchOfOthers = lowestMatch;
+    long byQuorum = heldIf(member, 0);
+    long byAllOthers = heldIf(member, lowestMatch);
+    return byAllOthers == byQuorum || mayHaveOtherMembers() ? byQuorum : byAllOthers;
+  }
+
+  private long heldIf(long member, long match) {
     return core.membership()
-        .committed(
-            voter -> voter == member ? lowestMatchOfOthers : leader.replication().match(voter));
+        .committed(voter -> voter == member ? match : leader.replication().match(voter));
+  }
+
+  /**
+   * Returns whether other nodes may use a membership that this leader has not applied. An earlier
+   * leader may have committed an inherited change. An uncommitted change of this term does not
+   * count, because a group of two can elect no other leader without this node's vote.
+   */
+  private boolean mayHaveOtherMembers() {
+    long last = Math.max(inheritedIndex, core.log().committed());
+    return core.elections().hasConfChange(core.log().applied() + 1, last + 1);
   }
 
   /** Returns the last round that a quorum has acknowledged. */

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests nodes that restart with an empty disk and their previous node ID.
@@ -165,6 +166,95 @@ class LostDataTest {
     leader.propose("two");
     cluster.ticks(2);
     assertRecovered(cluster, cluster.node(2));
+  }
+
+  @Test
+  void wipedFollowerCannotRecoverInATwoNodeGroupOnceTheLeaderHasSteppedDown() {
+    TestCluster cluster = new TestCluster(2).start();
+    Node survivor = cluster.elect(1);
+    survivor.propose("one");
+    cluster.node(2).loseData();
+    cluster.ticks(TestCluster.ELECTION);
+    cluster.node(2).start();
+    cluster.ticks(5 * TestCluster.ELECTION);
+    assertThat(cluster.leader()).isNull();
+    assertThat(survivor.failure).isNull();
+    assertThat(survivor.machine().commands())
+        .as("the state for a stale backup")
+        .containsExactly("one");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void wipedFollowerRecoversInATwoNodeGroupDuringAMembershipChange(boolean committed) {
+    TestCluster cluster = new TestCluster(3, 2).start();
+    Node leader = cluster.elect(1);
+    leader.propose("one");
+    leader.applyStalled = true;
+    cluster.node(2).isolated = !committed;
+    leader.change(ConfChange.simple(Kind.ADD_LEARNER, 3));
+    cluster.settle();
+    cluster.node(2).loseData();
+    cluster.node(2).isolated = false;
+    cluster.node(2).start();
+    cluster.ticks(2);
+    leader.applyStalled = false;
+    cluster.ticks(5);
+    assertThat(leader.leads()).isTrue();
+    assertRecovered(cluster, cluster.node(2));
+  }
+
+  @Test
+  void pausedLeaderThatMissedAThirdVoterDoesNotReadmitAWipedMember() {
+    TestCluster cluster = new TestCluster(3, 2).start();
+    Node outdated = cluster.node(1);
+    Node wipedNode = cluster.elect(2);
+    Node added = cluster.node(3);
+    wipedNode.change(ConfChange.simple(Kind.ADD_LEARNER, 3));
+    cluster.ticks(3);
+    long promotion = wipedNode.status().lastIndex() + 1;
+    cluster.lost =
+        message ->
+            message.to() == 1
+                && (message instanceof Message.AppendRequest append && append.commit() >= promotion
+                    || message instanceof Message.Heartbeat beat && beat.commit() >= promotion);
+    wipedNode.change(ConfChange.simple(Kind.ADD_VOTER, 3));
+    cluster.ticks(3);
+    assertThat(added.status().confState().voters()).contains(3L);
+
+    // Node 1 is elected, and pauses before it has sent an entry.
+    wipedNode.crashAndRestart();
+    cluster.lost =
+        message ->
+            message.from() == 1
+                ? message instanceof Message.AppendRequest || message instanceof Message.Heartbeat
+                : message instanceof Message.PreVoteRequest;
+    for (int i = 0; i < 10 * TestCluster.ELECTION && !outdated.leads(); i++) {
+      cluster.ticks(1);
+    }
+    assertThat(outdated.leads()).isTrue();
+    assertThat(outdated.status().confState().voters()).containsExactly(1L, 2L);
+    outdated.paused = true;
+    outdated.isolated = true;
+    cluster.lost = _ -> false;
+    cluster.elect().propose("paid");
+    cluster.ticks(2);
+
+    wipedNode.loseData();
+    wipedNode.start();
+    added.isolated = true;
+    outdated.isolated = false;
+    outdated.paused = false;
+    cluster.ticks(3);
+    outdated.propose("unpaid");
+    cluster.ticks(3);
+
+    assertThat(added.machine().commands()).containsExactly("paid");
+    assertThat(outdated.machine().commands()).isEmpty();
+    added.isolated = false;
+    cluster.ticks(2 * TestCluster.ELECTION);
+    assertRecovered(cluster, wipedNode);
+    assertThat(wipedNode.machine().commands()).containsExactly("paid");
   }
 
   @Test
