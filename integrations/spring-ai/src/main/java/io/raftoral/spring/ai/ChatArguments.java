@@ -2,6 +2,7 @@ package io.raftoral.spring.ai;
 
 import io.raftoral.spring.boot.WorkflowArgumentCustomizer;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.PerRun;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.model.ChatModel;
@@ -39,6 +40,9 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
               + parameter.getSimpleName()
               + ", which would call its provider on every node: inject"
               + " a ChatClient.Builder, ChatClient, ChatModel or ChatMemory, with a @Qualifier if there are several");
+    }
+    if (argument instanceof RunChatMemory memory) {
+      return new PerRun<>(ChatMemory.class, memory::forCurrentRun);
     }
     // Constructors change their builder, and an application's own builder bean may be a singleton.
     return bean instanceof ChatClient.Builder builder ? durable.clients(builder.clone()) : argument;

@@ -6,6 +6,8 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
+import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.weave.RunOfFormat;
 import java.lang.reflect.Field;
 import java.util.Collections;
 import java.util.List;
@@ -17,6 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.memory.MessageWindowChatMemory;
@@ -25,14 +28,21 @@ import org.springframework.ai.chat.messages.Message;
 /**
  * A chat memory that is scoped to a run. It is not recorded, because a replay rebuilds it from the
  * recorded responses. Outside workflows it delegates to the application's memory.
+ *
+ * <p>Side effects use a copy of a conversation, because a replay would not repeat their changes.
+ * Before edition 3, only their prompts do, and only if workflow code has used the conversation.
  */
 @AllowNondeterminism(reason = "workflow code sees only the memory of its run")
 final class RunChatMemory implements ChatMemory {
   private static final AtomicBoolean WARNED = new AtomicBoolean();
+  private static final AtomicBoolean WARNED_OF_COPY = new AtomicBoolean();
 
   private final ChatMemory applicationMemory;
   private final Supplier<? extends ChatMemory> memoryFactory;
   private final ModelCalls calls;
+
+  /** The run that created this memory, if its side effects' other threads must use it too. */
+  private final @Nullable WorkflowContext creator;
 
   /**
    * The memory of each run. The key is the workflow context, which is new for every replay, so a
@@ -64,6 +74,25 @@ final class RunChatMemory implements ChatMemory {
     this.applicationMemory = applicationMemory;
     this.memoryFactory = memoryFactory;
     this.calls = calls;
+    creator = isolatedRun(null);
+  }
+
+  /** Returns a memory for the current run alone, which knows that run on any thread. */
+  RunChatMemory forCurrentRun() {
+    return isolatedRun(null) == null
+        ? this
+        : new RunChatMemory(applicationMemory, memoryFactory, calls);
+  }
+
+  /** Returns the current run, unless its side effects may reach the application's memory. */
+  private static @Nullable WorkflowContext isolatedRun(@Nullable WorkflowContext onOtherThreads) {
+    if (!Workflow.isRunning()) {
+      return onOtherThreads;
+    }
+    return Workflow.context() instanceof RunOfFormat run
+            && run.has(EditionFeature.PRIVATE_CHAT_MEMORY)
+        ? run
+        : null;
   }
 
   /**
@@ -92,19 +121,32 @@ final class RunChatMemory implements ChatMemory {
   }
 
   /**
-   * Returns the conversation ID for a prompt in a side effect. If workflow code uses the
-   * conversation, the result selects a copy of it. Other workflows may use the same ID, unless it
-   * is the workflow ID, and a replay would not repeat a change to the run's own memory.
+   * Returns the conversation ID for a prompt in a side effect, which may select the run's copy of
+   * the conversation. Other workflows may use the same ID, unless it is the workflow ID.
    */
   String isolate(String conversation) {
     Run run = Workflow.isRunning() ? runs.get(Workflow.context()) : null;
-    if (run == null
-        || !run.conversations().contains(conversation)
-        || conversation.equals(Workflow.id())) {
+    boolean isKnown = run != null && run.conversations().contains(conversation);
+    if (isolatedRun(null) == null && (!isKnown || conversation.equals(Workflow.id()))) {
       warnOfSharing();
       return conversation;
     }
-    copies.put(Workflow.effect(), run.copies());
+    if (!isKnown) {
+      warnOfTemporaryCopy();
+    }
+    Run current = runOf(Workflow.context());
+    copies.put(Workflow.effect(), current.copies());
+    return copyOf(current, conversation).id();
+  }
+
+  private Run runOf(WorkflowContext context) {
+    return runs.computeIfAbsent(
+        context,
+        any ->
+            new Run(memoryFactory.get(), ConcurrentHashMap.newKeySet(), new ConcurrentHashMap<>()));
+  }
+
+  private Copy copyOf(Run run, String conversation) {
     return run.copies()
         .computeIfAbsent(
             conversation,
@@ -112,21 +154,13 @@ final class RunChatMemory implements ChatMemory {
               ChatMemory memory = memoryFactory.get();
               memory.add(conversation, run.memory().get(conversation));
               return new Copy(new String(conversation), memory);
-            })
-        .id();
+            });
   }
 
   @SuppressWarnings("ReferenceEquality") // see Copy
-  private ChatMemory memoryOf(String conversation) {
+  private ChatMemory memoryOf(String conversation, boolean changes) {
     if (ModelCalls.areRecorded()) {
-      Run run =
-          runs.computeIfAbsent(
-              Workflow.context(),
-              any ->
-                  new Run(
-                      memoryFactory.get(),
-                      ConcurrentHashMap.newKeySet(),
-                      new ConcurrentHashMap<>()));
+      Run run = runOf(Workflow.context());
       run.conversations().add(conversation);
       return run.memory();
     }
@@ -138,8 +172,25 @@ final class RunChatMemory implements ChatMemory {
         }
       }
     }
-    warnOfSharing();
-    return applicationMemory;
+    WorkflowContext isolated = isolatedRun(creator);
+    if (isolated == null) {
+      warnOfSharing();
+      return applicationMemory;
+    }
+    if (changes) {
+      warnOfTemporaryCopy();
+    }
+    return copyOf(runOf(isolated), conversation).memory();
+  }
+
+  private static void warnOfTemporaryCopy() {
+    if (Workflow.isEffect() && !WARNED_OF_COPY.getAndSet(true)) {
+      LoggerFactory.getLogger(RunChatMemory.class)
+          .warn(
+              "Side effect {} changes a temporary copy of its run's ChatMemory, which workflow code does not see and a replay discards."
+                  + " Return the messages and add them in workflow code, or store them through a bean that has the application's ChatMemory",
+              Workflow.effect().effect());
+    }
   }
 
   private static void warnOfSharing() {
@@ -153,7 +204,7 @@ final class RunChatMemory implements ChatMemory {
 
   @Override
   public void add(String conversation, List<Message> messages) {
-    memoryOf(conversation)
+    memoryOf(conversation, true)
         .add(
             conversation,
             ModelCalls.areRecorded()
@@ -188,12 +239,12 @@ final class RunChatMemory implements ChatMemory {
 
   @Override
   public List<Message> get(String conversation) {
-    return memoryOf(conversation).get(conversation);
+    return memoryOf(conversation, false).get(conversation);
   }
 
   @Override
   public void clear(String conversation) {
-    memoryOf(conversation).clear(conversation);
+    memoryOf(conversation, true).clear(conversation);
     updateCopy(conversation, copy -> copy.clear(conversation));
   }
 }

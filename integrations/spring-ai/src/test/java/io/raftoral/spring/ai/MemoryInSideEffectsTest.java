@@ -4,9 +4,11 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +18,7 @@ import org.springframework.ai.chat.client.advisor.MessageChatMemoryAdvisor;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.memory.MessageWindowChatMemory;
 import org.springframework.ai.chat.messages.AssistantMessage;
+import org.springframework.ai.chat.messages.Message;
 import org.springframework.ai.chat.messages.UserMessage;
 import org.springframework.ai.chat.metadata.ChatGenerationMetadata;
 import org.springframework.ai.chat.model.ChatModel;
@@ -97,6 +100,43 @@ class MemoryInSideEffectsTest {
     }
   }
 
+  /** Uses the memory in every way that a side effect can, with one conversation ID for all runs. */
+  @DistributedWorkflow(edition = 3)
+  public static class PrivateTalk {
+    private final ChatClient chat;
+    private final ChatMemory memory;
+
+    public PrivateTalk(ChatClient.Builder chat, ChatMemory memory) {
+      this.chat = chat.defaultAdvisors(MessageChatMemoryAdvisor.builder(memory).build()).build();
+      this.memory = memory;
+    }
+
+    public String run(String user, String mode, boolean startsInWorkflowCode) {
+      if (startsInWorkflowCode) {
+        memory.add(ID, new UserMessage(user + 1));
+      }
+      use(user + 2, mode);
+      return use(user + 3, mode) + " / " + memory.get(ID).size();
+    }
+
+    @SideEffect(timeout = "1h")
+    String use(String text, String mode) {
+      var prompt = chat.prompt(text).advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID));
+      return switch (mode) {
+        case "call" -> String.valueOf(prompt.call().content());
+        case "stream" -> String.valueOf(prompt.stream().content().blockLast());
+        case "direct" -> add(text);
+        default ->
+            CompletableFuture.supplyAsync(() -> add(text), Thread::startVirtualThread).join();
+      };
+    }
+
+    private String add(String text) {
+      memory.add(ID, new UserMessage(text));
+      return memory.get(ID).stream().map(Message::getText).collect(joining(" "));
+    }
+  }
+
   private final ChatMemory shared = MessageWindowChatMemory.builder().build();
 
   @RegisterExtension
@@ -106,6 +146,11 @@ class MemoryInSideEffectsTest {
               Talk.class,
               DurableChat.DEFAULT.clients(ChatClient.builder(new Echo())),
               DurableChat.DEFAULT.memory(shared))
+          .register(
+              PrivateTalk.class,
+              DurableChat.DEFAULT.clients(ChatClient.builder(new Echo())),
+              new ChatArguments(DurableChat.DEFAULT)
+                  .customize(PrivateTalk.class, ChatMemory.class, shared))
           .effectsMayBlock()
           .build();
 
@@ -137,5 +182,20 @@ class MemoryInSideEffectsTest {
   void releasedProgramsStillReachTheMemoryOfTheApplication() {
     assertThat(talk("a", "archive")).isEqualTo("1 archived");
     assertThat(talk("b", "side effects only")).isEqualTo("a b2 b3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"call", "stream", "direct", "other thread"})
+  void edition3RunsNeverShareMessages(String mode) {
+    shared.add(ID, new UserMessage("outside"));
+    RaftoralClient client = cluster.client();
+
+    assertThat(client.start(PrivateTalk::run, "a", "a", mode, true).result())
+        .isEqualTo("a1 a2 a3 / 1");
+    assertThat(client.start(PrivateTalk::run, "b", "b", mode, false).result())
+        .isEqualTo("b2 b3 / 0");
+    assertThat(client.start(PrivateTalk::run, ID, "c", mode, true).result())
+        .isEqualTo("c1 c2 c3 / 1");
+    assertThat(shared.get(ID)).hasSize(1);
   }
 }

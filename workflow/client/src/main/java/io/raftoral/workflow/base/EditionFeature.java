@@ -118,6 +118,9 @@ public enum EditionFeature {
   /** After two continuations, the run forgets the request IDs from before its ID was reused. */
   FORGOTTEN_ID_REUSE(3),
 
+  /** Side effects use their run's chat memory, and never the application's. */
+  PRIVATE_CHAT_MEMORY(3),
+
   // Edition 3: features of the deployed code.
 
   /** Every side effect needs a timeout, a total timeout or a heartbeat timeout. */
@@ -134,6 +137,9 @@ public enum EditionFeature {
 
   /** Children without an explicit policy are cancelled when their parent ends, not terminated. */
   CANCEL_CHILDREN_ON_CLOSE(3),
+
+  /** A node that registers the code and sets no bootstrap policy needs all initial members. */
+  UNANIMOUS_BOOTSTRAP(3),
   ;
 
   /** The newest edition that this release supports. */
