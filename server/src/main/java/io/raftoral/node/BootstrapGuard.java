@@ -12,7 +12,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,6 +30,10 @@ import org.slf4j.Logger;
 public final class BootstrapGuard implements BootstrapControl, HandshakeObserver {
   private static final Logger log = QueuedLog.of(BootstrapGuard.class);
   private static final long REMINDER_MS = 15_000;
+
+  /** With the policy ALL, a forgotten member blocks the first start, so it is named soon. */
+  private static final long FIRST_REMINDER_MS = 3_000;
+
   private static final long HANDSHAKE_POLL_MS = 100;
 
   /** Bounds the delay that unauthenticated connections can cause. */
@@ -37,6 +43,10 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   private final MemberTable members;
   private final Settings settings;
   private final Map<Long, String> initialMembers = new TreeMap<>();
+
+  /** The other initial members that have not connected to this process. */
+  private final Set<String> missing = new ConcurrentSkipListSet<>();
+
   private final AtomicBoolean evidence = new AtomicBoolean();
   private final AtomicBoolean handshakeFailed = new AtomicBoolean();
   private final CountDownLatch initialWaitEnded;
@@ -75,6 +85,8 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     this.members = members;
     this.settings = settings;
     identity.initialMembers().forEach((name, id) -> initialMembers.put(id, name));
+    missing.addAll(initialMembers.values());
+    missing.remove(identity.node());
     initialWaitEnded = new CountDownLatch(settings.initialWait().isZero() ? 0 : 1);
   }
 
@@ -89,7 +101,8 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   /** Starts the initial wait. Must be called after the port has been bound. */
   public void listening(NodeTimer timer) {
     timer.schedule(settings.initialWait().toMillis(), () -> endWaitAfterHandshakes(timer, 0, 0));
-    timer.schedule(settings.initialWait().toMillis() + REMINDER_MS, () -> remind(timer));
+    long reminderMs = settings.policy() == BootstrapPolicy.ALL ? FIRST_REMINDER_MS : REMINDER_MS;
+    timer.schedule(settings.initialWait().toMillis() + reminderMs, () -> remind(timer));
   }
 
   /**
@@ -147,7 +160,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     }
   }
 
-  private String waitingFor() {
+  String waitingFor() {
     if (hasEvidence()) {
       return "the cluster already exists, so it waits to catch up from the leader. If most members have lost their data, take a stale backup of a survivor before you restore a backup, and keep its directory";
     }
@@ -157,7 +170,8 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
       case ALL ->
           "it waits to catch up from a leader, or for all of "
               + initialMembers.values()
-              + " to bootstrap a cluster (policy ALL)";
+              + " to bootstrap a cluster (policy ALL)"
+              + (missing.isEmpty() ? "" : ". Start " + missing + ", which it has not heard from");
       case MAJORITY ->
           "it waits to catch up from a leader, or for a majority of "
               + initialMembers.values()
@@ -197,12 +211,19 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   }
 
   @Override
+  public int initialMemberCount() {
+    return initialMembers.size();
+  }
+
+  @Override
   public void helloReceived(PeerHello hello) {
+    missing.remove(hello.name());
     if (empty && hello.hasLog()) {
       noteEvidence(hello.name() + " has data");
     }
     boolean sameOrigin = hello.origin().equals(identity.origin());
-    if (empty && !(sameOrigin && hello.members().equals(initialMembers))) {
+    boolean sameMembers = hello.members().equals(initialMembers) && !hello.otherInitialMembers();
+    if (empty && !(sameOrigin && sameMembers)) {
       noteEvidence(
           hello.name()
               + (sameOrigin

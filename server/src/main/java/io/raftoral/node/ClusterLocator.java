@@ -1,5 +1,6 @@
 package io.raftoral.node;
 
+import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.message.Message;
@@ -43,7 +44,7 @@ public final class ClusterLocator {
   /** The senders with a lookup in flight. */
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
 
-  /** The latest sign of a live cluster that has other initial members. */
+  /** The latest sign of a live cluster that has other initial members or addresses. */
   private final AtomicReference<@Nullable OtherCluster> otherCluster = new AtomicReference<>();
 
   private record OtherCluster(String sender, String warning) {}
@@ -224,7 +225,7 @@ public final class ClusterLocator {
           + sender
           + " has your data, keep its directory and its peers: add "
           + identity.node()
-          + " with `raftoral cluster add` (addNode, or RaftServer.addVoter), "
+          + " with `raftoral cluster add` (addNode, or RaftServer.addVoter) unless it is a member, "
           + rejoin;
     }
     if (info.roster()
@@ -248,7 +249,21 @@ public final class ClusterLocator {
    */
   private void compare(String sender, NodeIdentity.ClusterInfo info) {
     if (!info.initialMembers().equals(identity.initialMembers())) {
-      warnOfOtherCluster(sender, info);
+      warnOfOtherCluster(sender, otherInitialMembers(sender, info));
+      return;
+    }
+    if (info.roster().revision() > 0 && hasOtherAddresses(info.roster())) {
+      warnOfOtherCluster(
+          sender,
+          "that of "
+              + sender
+              + " has its members at other addresses, but has contacted "
+              + identity.node()
+              + ". Correct the address of "
+              + identity.node()
+              + " there, and give each cluster its own name. If that cluster is the original, and this one was"
+              + " bootstrapped after disks were lost, back up this one, stop its nodes, and move their directories aside");
+      return;
     }
     if (info.roster().revision() == 0 || conflict(sender, info) != null) {
       return;
@@ -269,6 +284,25 @@ public final class ClusterLocator {
             // Without a quorum this node acknowledges nothing.
           }
         });
+  }
+
+  /**
+   * Returns whether a roster describes other machines with the same names, such as a staging
+   * cluster: it shares no other member's address with this node's roster. Removed and moved members
+   * prove nothing, because this node may have missed those changes.
+   */
+  private boolean hasOtherAddresses(Roster theirs) {
+    boolean differs = false;
+    for (Roster.Node own : members.roster().nodes()) {
+      Roster.Node other = theirs.node(own.id()).orElse(null);
+      if (other != null && own.id() != identity.nodeId()) {
+        if (other.address().equals(own.address())) {
+          return false;
+        }
+        differs |= other.standing() != Roster.Standing.REMOVED && !other.moved();
+      }
+    }
+    return differs;
   }
 
   /**
@@ -293,25 +327,26 @@ public final class ClusterLocator {
     }
   }
 
+  private String otherInitialMembers(String sender, NodeIdentity.ClusterInfo info) {
+    return "that of "
+        + identity.node()
+        + " was bootstrapped with "
+        + identity.initialMembers().keySet()
+        + ", and that of "
+        + sender
+        + " with "
+        + new TreeSet<>(info.initialMembers().keySet())
+        + ". They share no data, so a repeated request can execute twice. Back up the cluster that was created by mistake,"
+        + " stop its nodes, and move their directories aside. To use those nodes, add them to the original cluster and start them with join";
+  }
+
   /**
    * Stops neither cluster: both may have writes, and only an operator knows which is the mistake.
    */
-  private void warnOfOtherCluster(String sender, NodeIdentity.ClusterInfo info) {
+  private void warnOfOtherCluster(String sender, String details) {
     OtherCluster other =
         new OtherCluster(
-            sender,
-            "there are two clusters named "
-                + identity.cluster()
-                + ": that of "
-                + identity.node()
-                + " was bootstrapped with "
-                + identity.initialMembers().keySet()
-                + ", and that of "
-                + sender
-                + " with "
-                + new TreeSet<>(info.initialMembers().keySet())
-                + ". They share no data, so a repeated request can execute twice. Back up the cluster that was created by mistake,"
-                + " stop its nodes, and move their directories aside. To use those nodes, add them to the original cluster and start them with join");
+            sender, "there are two clusters named " + identity.cluster() + ": " + details);
     if (otherCluster.getAndSet(other) == null) {
       log.error("Node {}: {}", identity.node(), other.warning);
     }

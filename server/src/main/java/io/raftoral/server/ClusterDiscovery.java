@@ -21,8 +21,8 @@ record ClusterDiscovery(ServerSettings settings) implements NodeIdentity.Discove
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
 
   @Override
-  public NodeIdentity.ClusterInfo fetch(boolean linearizable) {
-    long deadlineNanos = System.nanoTime() + settings.limits().timeout().toNanos();
+  public NodeIdentity.ClusterInfo fetch(boolean linearizable, Duration timeout) {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     Map<NetworkAddress, String> problems = new LinkedHashMap<>();
     try {
       do {

@@ -97,8 +97,8 @@ public final class RaftServerBuilder {
 
   /**
    * Sets the cluster's initial members, including this server, as {@code
-   * n1=host:port,n2=host:port,…}. Every initial member needs the same names on every start, even
-   * after the membership has changed.
+   * n1=host:port,n2=host:port,…}. Every initial member needs the same names. After a membership
+   * change, a server that has its data also accepts the names of the current members.
    */
   public RaftServerBuilder peers(String members) {
     Map<String, NetworkAddress> parsed = parseMembers("peers", members);

@@ -29,6 +29,7 @@ import org.slf4j.Logger;
  */
 final class ServerFiles implements SnapshotStore {
   static final String SNAPSHOT = "snapshot";
+  private static final String ROSTER = "roster";
 
   private static final Logger log = QueuedLog.of(ServerFiles.class);
 
@@ -51,7 +52,7 @@ final class ServerFiles implements SnapshotStore {
     // The log may be reset to a snapshot that a killed process has renamed but not made durable.
     Directories.sync(directory);
     snapshot = directory.resolve(SNAPSHOT);
-    roster = directory.resolve("roster");
+    roster = directory.resolve(ROSTER);
     try (DirectoryStream<Path> leftovers = Files.newDirectoryStream(directory, "*.tmp")) {
       for (Path leftover : leftovers) {
         Files.delete(leftover);
@@ -59,9 +60,10 @@ final class ServerFiles implements SnapshotStore {
     }
   }
 
-  /** Returns the stored roster; {@link Roster#NONE} if there is none. */
-  Roster readRoster() throws IOException {
-    return Files.exists(roster)
+  /** Returns the roster in a data directory, without locking it; {@link Roster#NONE} if none. */
+  static Roster readRoster(Path dataDir) throws IOException {
+    Path roster = DataDirectory.serverPath(dataDir).resolve(ROSTER);
+    return DataDirectory.isOwned(dataDir) && Files.exists(roster)
         ? LogCommand.decodeRoster(WorkflowProto.Roster.parseFrom(Files.readAllBytes(roster)))
         : Roster.NONE;
   }

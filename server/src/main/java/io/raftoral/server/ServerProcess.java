@@ -99,14 +99,18 @@ final class ServerProcess implements ReplicaHost {
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     timer.setContinueExistingPeriodicTasksAfterShutdownPolicy(true);
     try {
+      Roster stored = ServerFiles.readRoster(settings.dataDir());
       NodeIdentity self =
           settings.join().isEmpty()
-              ? NodeIdentity.ofInitialMember(settings.cluster(), settings.name(), settings.peers())
+              ? NodeIdentity.ofPeers(
+                  settings.cluster(), settings.name(), settings.peers(), settings.dataDir(), stored)
               : NodeIdentity.ofJoiningNode(
                   settings.cluster(),
                   settings.name(),
                   settings.dataDir(),
-                  new ClusterDiscovery(settings));
+                  stored,
+                  new ClusterDiscovery(settings),
+                  settings.limits().timeout());
       storage = assembly.openStorage(settings.dataDir(), self.identity(), settings.logLayout());
       Identity identity = storage.directory().identity();
       files =
@@ -126,7 +130,7 @@ final class ServerProcess implements ReplicaHost {
               identity.origin(),
               identity.nodeId(),
               settings.peers(),
-              newestRoster(files, state.roster(), self));
+              newestRoster(state.roster(), self));
       members.overrideAddresses(settings.addresses());
       NodeAssembly.Options options =
           new NodeAssembly.Options(
@@ -176,13 +180,12 @@ final class ServerProcess implements ReplicaHost {
     }
   }
 
-  private static Roster newestRoster(ServerFiles files, Roster inSnapshot, NodeIdentity self)
-      throws IOException {
-    Roster stored = files.readRoster();
+  private Roster newestRoster(Roster inSnapshot, NodeIdentity self) throws IOException {
+    Roster stored = ServerFiles.readRoster(settings.dataDir());
     Roster newest = stored.revision() > inSnapshot.revision() ? stored : inSnapshot;
     if (newest.revision() == 0) {
       newest = self.roster().get();
-      if (newest.revision() > 0) {
+      if (!newest.equals(stored)) {
         files.writeRoster(newest);
       }
     }

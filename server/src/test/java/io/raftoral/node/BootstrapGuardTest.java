@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -131,5 +132,25 @@ class BootstrapGuardTest {
 
     @Override
     public void snapshotLost(long group, long node) {}
+  }
+
+  @Test
+  void firstStartSoonNamesTheMembersThatItWaitsFor() {
+    NetworkAddress any = new NetworkAddress("127.0.0.1", port);
+    Map<String, NetworkAddress> three = Map.of("n1", any, "n2", any, "n3", any);
+    NodeIdentity first = NodeIdentity.ofInitialMember("raft", "n1", three);
+    BootstrapGuard waiting =
+        new BootstrapGuard(
+            first.identity(),
+            new MemberTable("raft", "", 1, three, first.roster().get()),
+            new BootstrapGuard.Settings(BootstrapPolicy.ALL, Duration.ofSeconds(2)));
+    List<Long> delaysMs = new ArrayList<>();
+    waiting.listening((delayMs, task) -> delaysMs.add(delayMs));
+    waiting.helloReceived(
+        new HandshakeObserver.PeerHello(
+            "n2", "", Map.of(1L, "n1", 2L, "n2", 3L, "n3"), List.of(any), false, false));
+
+    assertThat(delaysMs).containsExactly(2_000L, 5_000L);
+    assertThat(waiting.waitingFor()).contains("policy ALL", "Start [n3]");
   }
 }

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -99,7 +100,7 @@ class ServerBootstrapTest {
               .start("n1", builder -> listening(builder).requestTimeout(Duration.ofMinutes(2)))
               .submit(bytes("b"));
       servers.start("n2", ServerBootstrapTest::listening);
-      eventually().until(() -> Files.exists(root.resolve("n1/server/roster")));
+      eventually().until(() -> ServerFiles.readRoster(root.resolve("n1")).revision() > 0);
       assertThat(write).isNotDone();
       servers.start("n3");
       write.join();
@@ -260,6 +261,52 @@ class ServerBootstrapTest {
           servers.get("n1").updateAddress("n2", servers.address("elsewhere")),
           Reason.INVALID_REQUEST,
           "no majority");
+    }
+  }
+
+  @Test
+  void grownClusterAcceptsItsCurrentMembersAsPeers() {
+    try (TestServers servers = new TestServers(root, 1)) {
+      // The IDs are not in name order, as those of initial members would be.
+      grow(servers, "n0");
+      List.of("n0", "n1").forEach(name -> servers.get(name).close());
+      String peers = "n0=" + servers.address("n0") + ",n1=" + servers.address("n1");
+      assertThatThrownBy(
+              () ->
+                  servers.start(
+                      "n1", builder -> builder.peers(peers + ",n2=" + servers.address("n2"))))
+          .hasMessageContaining("Keep this directory");
+      List.of("n0", "n1")
+          .forEach(name -> servers.start(name, builder -> builder.join().peers(peers)));
+      assertThat(contents(servers.get("n0"))).isEqualTo("a");
+    }
+  }
+
+  @Test
+  void replacedMemberRestartsWithJoinWhileNoOtherMemberIsRunning() {
+    try (TestServers servers = new TestServers(root, 3)) {
+      grow(servers);
+      contents(servers.get("n1"));
+      contents(servers.get("n2"));
+      wipe(servers, "n3");
+      Supplier<RaftServer> join =
+          () ->
+              RaftServer.builder("n3")
+                  .listen(servers.address("n3"))
+                  .join(servers.address("n1"), servers.address("n2"))
+                  .dataDir(root.resolve("n3"))
+                  .stateMachine(new Journal())
+                  .electionTimeout(Duration.ofMillis(500))
+                  .requestTimeout(Duration.ofMinutes(1))
+                  .start();
+      try (RaftServer replaced = join.get()) {
+        assertThat(contents(replaced)).isEqualTo("a");
+        List.of("n1", "n2").forEach(name -> servers.get(name).close());
+      }
+      try (RaftServer restarted = join.get()) {
+        List.of("n1", "n2").forEach(servers::start);
+        assertThat(contents(restarted)).isEqualTo("a");
+      }
     }
   }
 }

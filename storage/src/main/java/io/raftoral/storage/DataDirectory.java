@@ -440,7 +440,8 @@ public final class DataDirectory implements AutoCloseable {
               + requested.nodeId()
               + " and members "
               + requested.initialMembers()
-              + ". Keep this directory, which may be the only copy of the data, and start the node with the initial members."
+              + ". Keep this directory, which may be the only copy of the data, and start the node with the initial members,"
+              + " or with join if the members have changed since."
               + " Editing peers does not change a cluster's members: first stop any new nodes that have the edited list,"
               + " because they can bootstrap a second cluster. Then add each with `raftoral cluster add` (addNode, or"
               + " RaftServer.addVoter), and start it with join and a new directory");

@@ -101,11 +101,15 @@ public final class Handshake {
       SortedMap<Long, PeerAddress> peers,
       HandshakeObserver observer)
       throws ProtocolException {
+    boolean otherInitialMembers =
+        hello.getHasLog()
+            && hello.getInitialMembers() != 0
+            && hello.getInitialMembers() != observer.initialMemberCount();
     if (hello.getRole() == Role.ROLE_PEER
         && hello.getCluster().equals(self.cluster())
         && hello.getTargetName().equals(self.node())
         && hello.getMembersCount() <= MAX_MEMBERS) {
-      observer.helloReceived(describe(hello, sourceHost));
+      observer.helloReceived(describe(hello, sourceHost, otherInitialMembers));
     }
     try {
       checkHello(hello, self, peers);
@@ -119,10 +123,17 @@ public final class Handshake {
       }
       throw refusal;
     }
+    if (otherInitialMembers && observer.isEmpty()) {
+      // This node would apply the log to the wrong first membership, and diverge.
+      throw new ProtocolException(
+          CloseCode.CLOSE_CODE_OVERLOADED,
+          self.node()
+              + " has no data, and its peers are not the initial members: move its directory aside, and start it with join");
+    }
   }
 
-  private static HandshakeObserver.PeerHello describe(Hello hello, String sourceHost)
-      throws ProtocolException {
+  private static HandshakeObserver.PeerHello describe(
+      Hello hello, String sourceHost, boolean otherInitialMembers) throws ProtocolException {
     checkName(hello.getNodeName());
     checkName(hello.getOrigin());
     Map<Long, String> members = new TreeMap<>();
@@ -139,7 +150,12 @@ public final class Handshake {
     addresses.removeIf(
         address -> address.host().isEmpty() || address.port() < 1 || address.port() > 65_535);
     return new HandshakeObserver.PeerHello(
-        hello.getNodeName(), hello.getOrigin(), members, List.copyOf(addresses), hello.getHasLog());
+        hello.getNodeName(),
+        hello.getOrigin(),
+        members,
+        List.copyOf(addresses),
+        hello.getHasLog(),
+        otherInitialMembers);
   }
 
   /** Validates a Hello on the accepting side. */

@@ -19,13 +19,16 @@ public interface HandshakeObserver {
    * @param members the names of the sender's members, by ID
    * @param addresses where the sender may be reachable, most likely first
    * @param hasLog whether the sender says that it has a Raft log
+   * @param otherInitialMembers whether that log starts with another number of members than this
+   *     node's would
    */
   record PeerHello(
       String name,
       String origin,
       Map<Long, String> members,
       List<NetworkAddress> addresses,
-      boolean hasLog) {}
+      boolean hasLog,
+      boolean otherInitialMembers) {}
 
   /**
    * Called before the sender is admitted or refused, and so before any of its messages is
@@ -54,5 +57,10 @@ public interface HandshakeObserver {
    */
   default boolean isEmpty() {
     return false;
+  }
+
+  /** Returns the number of initial members that this node assumes; 0 if it does not say. */
+  default int initialMemberCount() {
+    return 0;
   }
 }

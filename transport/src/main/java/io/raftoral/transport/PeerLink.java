@@ -328,6 +328,7 @@ final class PeerLink extends DialedLink {
     return Handshake.peerHello(node.config, node.listenPort, node.peers, id, address.name())
         .toBuilder()
         .setHasLog(!node.observer.isEmpty())
+        .setInitialMembers(node.observer.initialMemberCount())
         .setDuplicate(node.isMarked())
         .build();
   }

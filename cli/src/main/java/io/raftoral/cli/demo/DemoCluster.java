@@ -4,6 +4,7 @@ import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.examples.orders.Shop;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.Ledger;
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Owners;
@@ -67,6 +68,7 @@ final class DemoCluster implements AutoCloseable {
     DemoObserver.Listener listener = observer.listener();
     NodeBuilder builder =
         Raftoral.node(name)
+            .bootstrap(BootstrapPolicy.MAJORITY) // Independent of the samples' edition.
             .bootstrapWait(Duration.ZERO)
             .cluster(CLUSTER)
             .listen(address(name))

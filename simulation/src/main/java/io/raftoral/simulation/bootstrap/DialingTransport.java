@@ -115,6 +115,7 @@ final class DialingTransport implements Transport {
         Handshake.receiveHello(
             Handshake.peerHello(config, config.listenPort(), peers, id, address.name()).toBuilder()
                 .setHasLog(!owner.guard.isEmpty())
+                .setInitialMembers(owner.guard.initialMemberCount())
                 .build(),
             config.listenHost(),
             other.config,

@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.lang.reflect.Constructor;
@@ -37,7 +38,7 @@ public final class NodeBuilder {
   private @Nullable SortedMap<String, HostPort> peers;
   private List<HostPort> join = List.of();
   private SortedMap<String, HostPort> addressOverrides = new TreeMap<>();
-  private BootstrapPolicy bootstrap = BootstrapPolicy.MAJORITY;
+  private @Nullable BootstrapPolicy bootstrap;
   private @Nullable Duration bootstrapWait;
   private @Nullable Path dataDir;
   private @Nullable TlsSource tls;
@@ -101,7 +102,8 @@ public final class NodeBuilder {
    * Sets the cluster's initial members, including this node, as {@code n1=host:port,n2=host:port}.
    * Each address is the one at which this node reaches that member. Semicolons, spaces and line
    * breaks are also accepted as separators. Every node must list the same names. Required unless
-   * the node {@linkplain #join joins} an existing cluster.
+   * the node {@linkplain #join joins} an existing cluster. After a membership change, a node that
+   * has its data also accepts the names of the current members.
    *
    * @throws ConfigurationException if the list is malformed or names a node twice
    */
@@ -188,7 +190,8 @@ public final class NodeBuilder {
 
   /**
    * Sets when this node may help to create a new cluster if its directory is empty. The default is
-   * {@link BootstrapPolicy#MAJORITY}. A node that uses {@link #join} never does.
+   * {@link BootstrapPolicy#ALL} if the node registers a type of edition 3, and otherwise {@link
+   * BootstrapPolicy#MAJORITY}. A node that uses {@link #join} never does.
    */
   public NodeBuilder bootstrap(BootstrapPolicy policy) {
     bootstrap = Objects.requireNonNull(policy, "policy");
@@ -772,11 +775,17 @@ public final class NodeBuilder {
                 safeMode,
                 avoidSlowNodes,
                 replayCheck,
-                bootstrap,
+                bootstrap != null ? bootstrap : defaultBootstrap(),
                 bootstrapWait,
                 addressOverrides));
     startedNode = node;
     return node;
+  }
+
+  private BootstrapPolicy defaultBootstrap() {
+    return types.stream().anyMatch(type -> EditionFeature.UNANIMOUS_BOOTSTRAP.isIn(type.edition()))
+        ? BootstrapPolicy.ALL
+        : BootstrapPolicy.MAJORITY;
   }
 
   private RaftoralNode start(NodeSettings settings) {

@@ -2,6 +2,7 @@ package com.example.locks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.server.NotAppliedException;
 import io.raftoral.server.RaftServer;
 import java.io.BufferedReader;
@@ -31,6 +32,7 @@ public final class Main {
             RaftServer.builder(arguments[0])
                 .cluster("locks")
                 .peers(arguments[1])
+                .bootstrap(BootstrapPolicy.ALL)
                 .dataDir(Path.of(arguments[2]))
                 .stateMachine(new LockTable())
                 .snapshotOnClose(Duration.ofSeconds(10))

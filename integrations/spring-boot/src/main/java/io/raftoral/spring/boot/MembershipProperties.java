@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Bootstrap and address settings below {@code raftoral}.
  *
  * @param bootstrap which initial members must be running and empty to create a cluster: majority,
- *     all or never
+ *     all or never; unless set, all if the node has a workflow of edition 3, otherwise majority
  * @param bootstrapWait how long an empty initial member first listens for an existing cluster; 2s
  *     unless set
  * @param addresses local overrides for members that have moved, as host:port by node name
@@ -24,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties("raftoral")
 record MembershipProperties(
-    @DefaultValue("majority") BootstrapPolicy bootstrap,
+    @Nullable BootstrapPolicy bootstrap,
     @Nullable Duration bootstrapWait,
     @DefaultValue @PeerList Map<String, String> addresses,
     @DefaultValue("false") boolean standby,
@@ -40,7 +40,10 @@ record MembershipProperties(
   record Kubernetes(@DefaultValue("false") boolean managed, @Nullable Path restoreRequest) {}
 
   void applyTo(NodeBuilder builder) {
-    builder.bootstrap(bootstrap).standby(standby).avoidSlowNodes(avoidSlowNodes);
+    builder.standby(standby).avoidSlowNodes(avoidSlowNodes);
+    if (bootstrap != null) {
+      builder.bootstrap(bootstrap);
+    }
     if (bootstrapWait != null) {
       builder.bootstrapWait(bootstrapWait);
     }

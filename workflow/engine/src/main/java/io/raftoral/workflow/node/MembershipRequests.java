@@ -5,6 +5,7 @@ import io.raftoral.node.MemberChangeException;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.node.MembershipRefresher;
 import io.raftoral.node.NodeIdentity;
+import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.NettyTransport;
 import io.raftoral.transport.NetworkAddress;
@@ -22,6 +23,7 @@ import io.raftoral.workflow.client.RemoteClient;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -48,19 +50,27 @@ record MembershipRequests(
    * @throws ConfigurationException if the cluster to join does not know this node or does not
    *     respond
    */
-  static NodeIdentity identity(NodeSettings settings) {
+  static NodeIdentity identity(NodeSettings settings) throws IOException {
+    Roster stored = RosterFile.read(settings.dataDir());
     return settings.join().isEmpty()
-        ? NodeIdentity.ofInitialMember(
-            settings.cluster(), settings.name(), Members.addresses(settings.peers()))
+        ? NodeIdentity.ofPeers(
+            settings.cluster(),
+            settings.name(),
+            Members.addresses(settings.peers()),
+            settings.dataDir(),
+            stored)
         : NodeIdentity.ofJoiningNode(
             settings.cluster(),
             settings.name(),
             settings.dataDir(),
-            linearizable -> discover(settings, linearizable));
+            stored,
+            (linearizable, timeout) -> discover(settings, linearizable, timeout),
+            settings.clientTimeout());
   }
 
-  private static NodeIdentity.ClusterInfo discover(NodeSettings settings, boolean linearizable) {
-    Deadline deadline = Deadline.after(settings.clientTimeout());
+  private static NodeIdentity.ClusterInfo discover(
+      NodeSettings settings, boolean linearizable, Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
     String problem = "";
     try (Requester cluster =
         RemoteClient.requester(

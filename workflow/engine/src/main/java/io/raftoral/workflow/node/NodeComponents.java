@@ -154,8 +154,10 @@ final class NodeComponents {
       engine.clock().enableSkewCheck();
       logStore.onSync(engine.latencies()::logSynced);
       RosterFile rosterFile = new RosterFile(directory);
-      Roster storedRoster = rosterFile.newest(engine.roster());
-      Roster initialRoster = storedRoster.revision() == 0 ? self.roster().get() : storedRoster;
+      Roster storedRoster = RosterFile.read(directory.path());
+      Roster newest =
+          storedRoster.revision() > engine.roster().revision() ? storedRoster : engine.roster();
+      Roster initialRoster = newest.revision() == 0 ? self.roster().get() : newest;
       if (engine.isStandby()
           && initialRoster
               .node(id)
@@ -175,7 +177,7 @@ final class NodeComponents {
               initialRoster,
               this::channel,
               this::controlChannel);
-      if (initialRoster.revision() > storedRoster.revision()) {
+      if (!initialRoster.equals(storedRoster)) {
         rosterFile.write(initialRoster);
       }
       members.overrideAddresses(Members.addresses(settings.addresses()));
@@ -327,7 +329,7 @@ final class NodeComponents {
       engine.startProbes();
       sharedStore.start();
       new NodeReporter(members.self(), engine, server, requestThreads)
-          .start(!settings.join().isEmpty());
+          .start(!settings.join().isEmpty() || !directory.identity().isInitialMember());
       new RejoinLogger(members, group, requestThreads).scheduleCheck();
       TransferMonitor transfers = new TransferMonitor(group, members, requestThreads::schedule);
       engine

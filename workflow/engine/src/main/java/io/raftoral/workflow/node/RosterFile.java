@@ -20,27 +20,24 @@ import org.slf4j.Logger;
  */
 record RosterFile(DataDirectory directory) {
   private static final Logger log = QueuedLog.of(RosterFile.class);
+  private static final String NAME = "roster";
 
   private Path path() {
-    return directory.path().resolve("roster");
+    return directory.path().resolve(NAME);
   }
 
-  /**
-   * Returns the stored roster if it is newer than {@code applied}, and otherwise {@code applied}.
-   */
-  Roster newest(Roster applied) throws IOException {
-    if (!Files.exists(path())) {
-      return applied;
+  /** Returns the roster in a data directory, without locking it; {@link Roster#NONE} if none. */
+  static Roster read(Path dataDir) throws IOException {
+    Path file = dataDir.resolve(NAME);
+    if (!DataDirectory.isOwned(dataDir) || !Files.exists(file)) {
+      return Roster.NONE;
     }
     try {
-      Roster stored =
-          Roster.decode(
-              WorkflowProto.Roster.parseFrom(Files.readAllBytes(path())),
-              IllegalArgumentException::new);
-      return stored.revision() > applied.revision() ? stored : applied;
+      return Roster.decode(
+          WorkflowProto.Roster.parseFrom(Files.readAllBytes(file)), IllegalArgumentException::new);
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
       throw new IOException(
-          path() + " is unreadable; delete it, and the node fetches the members again", e);
+          file + " is unreadable; delete it, and the node fetches the members again", e);
     }
   }
 

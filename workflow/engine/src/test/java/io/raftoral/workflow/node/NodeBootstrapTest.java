@@ -10,6 +10,7 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
@@ -23,18 +24,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lost disks, reused names and changed addresses, on real workflow nodes. */
 class NodeBootstrapTest {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
   private static final WorkflowType<Integer, Integer> TWICE =
       WorkflowType.of("twice", 1, Integer.class, Integer.class, (context, n) -> 2 * n);
+
+  private static final WorkflowType<Integer, Integer> NEGATE =
+      WorkflowType.of("negate", 1, Integer.class, Integer.class, (context, n) -> -n).withEdition(3);
+  private static final List<String> THREE = List.of("n1", "n2", "n3");
 
   @TempDir private Path root;
   private final Map<String, RaftoralNode> nodes = new TreeMap<>();
@@ -121,7 +129,7 @@ class NodeBootstrapTest {
     node("n3").kill();
     List.of("n1", "n2").forEach(this::wipe);
     List.of("n1", "n2").forEach(name -> start(builder(name).peers(peers).bootstrapWait(DEADLINE)));
-    await().atMost(DEADLINE).until(() -> Files.exists(root.resolve("n1/roster")));
+    await().atMost(DEADLINE).until(() -> RosterFile.read(root.resolve("n1")).revision() > 0);
     start(builder("n3").peers(peers));
     assertAllHaveTheRun();
   }
@@ -175,5 +183,134 @@ class NodeBootstrapTest {
     killNodes();
     names.forEach(name -> start(original.apply(name)));
     assertAllHaveTheRun();
+  }
+
+  /** One of three nodes that has a type of edition 3, and no bootstrap policy. */
+  private NodeBuilder withoutPolicy(String name) {
+    return builder(name)
+        .peers(peerList(THREE))
+        .register(NEGATE)
+        .electionTimeout(Duration.ofMillis(100));
+  }
+
+  private void assertNoClusterIsBootstrappedBy(String... names) {
+    Stream.of(names)
+        .forEach(name -> start(withoutPolicy(name).clientTimeout(Duration.ofSeconds(2))));
+    assertThatThrownBy(() -> node(names[0]).client().queues().list())
+        .isInstanceOf(RefusedException.class);
+    Stream.of(names).forEach(name -> assertThat(node(name).health().term()).isZero());
+  }
+
+  @Test
+  void edition3NodesDoNotBootstrapWhenPeersGrowsFromOneNameToThree() {
+    peers = peerList(List.of("n1"));
+    start(builder("n1").peers(peers).register(NEGATE)).client().start(TWICE, "paid", 21).result();
+    node("n1").close();
+
+    assertThatThrownBy(() -> start(withoutPolicy("n1")))
+        .hasMessageContaining("Keep this directory");
+    assertNoClusterIsBootstrappedBy("n2", "n3");
+
+    assertThat(start(builder("n1").peers(peers)).client().handle("paid", Integer.class).result())
+        .isEqualTo(42);
+  }
+
+  @Test
+  void edition3NodesDoNotBootstrapWhenTwoDisksAreLostWhileTheThirdNodeIsDown() {
+    THREE.forEach(name -> start(withoutPolicy(name).electionTimeout(Duration.ofMillis(500))));
+    node("n3").client().start(TWICE, "paid", 21).result();
+    node("n3").kill();
+    List.of("n1", "n2").forEach(this::wipe);
+
+    assertNoClusterIsBootstrappedBy("n1", "n2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void twoOfThreeBootstrapInOlderEditionsOrWithAnExplicitMajority(boolean explicit) {
+    for (String name : List.of("n1", "n2")) {
+      NodeBuilder node = builder(name).peers(peerList(THREE));
+      start(
+          explicit
+              ? node.bootstrap(BootstrapPolicy.MAJORITY).register(NEGATE)
+              : node.register(NEGATE.withEdition(2)));
+    }
+    assertThat(node("n1").client().queues().list()).isEmpty();
+  }
+
+  @Test
+  void grownClusterAcceptsItsCurrentMembersAsPeers() {
+    bootstrapAndAddNodes(List.of("n1"), "n2", "n3");
+    killNodes();
+    for (List<String> other :
+        List.of(List.of("n1", "n2"), List.of("n1", "n2", "n4"), List.of("n1", "n2", "n3", "n4"))) {
+      assertThatThrownBy(() -> start(builder("n1").peers(peerList(other))))
+          .hasMessageContaining("Keep this directory");
+    }
+    Consumer<String> restart =
+        name -> start(withoutPolicy(name).electionTimeout(Duration.ofMillis(500)));
+    THREE.forEach(restart);
+    assertAllHaveTheRun();
+
+    wipe("n1");
+    restart.accept("n1");
+    await()
+        .atMost(DEADLINE)
+        .untilAsserted(
+            () -> assertThat(node("n1").health().failure()).contains("start it with join"));
+    wipe("n1");
+    start(builder("n1").join(address("n2")));
+    assertAllHaveTheRun();
+    node("n1").close();
+    restart.accept("n1");
+    assertAllHaveTheRun();
+  }
+
+  @Test
+  void initialMembersRestartWithJoinWhileNoOtherMemberIsRunning() {
+    bootstrapAndAddNodes(List.of("n1", "n2"));
+    killNodes();
+    List.of("n1", "n2").forEach(name -> start(builder(name).join(peers)));
+    assertAllHaveTheRun();
+  }
+
+  @Test
+  void addedMemberOfAnotherClusterWithTheSameNamesDoesNotStopAHealthyNode() {
+    bootstrapAndAddNodes(List.of("n1", "n2"));
+    String stagingPeers = "n1=" + address("staging n1") + ",n2=" + address("staging n2");
+    Function<String, NodeBuilder> staging =
+        name ->
+            builder(name)
+                .listen(address("staging " + name))
+                .dataDir(root.resolve("staging").resolve(name));
+    try (RaftoralNode first = staging.apply("n1").peers(stagingPeers).start();
+        RaftoralNode _ = staging.apply("n2").peers(stagingPeers).start()) {
+      first.client().addNode("n3", address("staging n3"), false);
+      try (RaftoralNode added = staging.apply("n3").join(stagingPeers).start()) {
+        assertThat(added.client().queues().list()).isEmpty();
+      }
+      // A learner forwards the locator's read to its leader, which the wrong address must not hide.
+      await()
+          .atMost(DEADLINE)
+          .until(
+              () -> {
+                first.transferLeadership();
+                return "n2".equals(first.status().leader());
+              });
+      try (RaftoralNode _ =
+          staging.apply("n3").join(stagingPeers).addresses("n1=" + address("n1")).start()) {
+        await()
+            .atMost(DEADLINE)
+            .untilAsserted(
+                () ->
+                    assertThat(node("n1").health().problems().toString())
+                        .contains("two clusters", "other addresses"));
+        assertAllHaveTheRun();
+      }
+    }
+    node("n1").close();
+    start(builder("n1").peers(peers));
+    assertAllHaveTheRun();
+    assertThat(node("n1").client().clusterStatus().nodes()).hasSize(2);
   }
 }

@@ -31,12 +31,13 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
   /**
    * Prepares the data directory, and sets either the peers or the join addresses.
    *
+   * @param policy null for the builder's default
    * @param restoreRequest the directory of the Helm release's {@link RestoreRequest}; null if it
    *     has none
    * @throws ConfigurationException if the node must not start
    */
   public void configure(
-      NodeBuilder builder, BootstrapPolicy policy, @Nullable Path restoreRequest) {
+      NodeBuilder builder, @Nullable BootstrapPolicy policy, @Nullable Path restoreRequest) {
     try {
       RetiredData.completeInterrupted(dataDir);
       RestoreRequest restore = restoreRequest == null ? null : RestoreRequest.read(restoreRequest);
@@ -50,7 +51,12 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
       if (peers.isEmpty()) {
         builder.join(String.join(",", cluster.pods().values()));
       } else {
-        builder.peers(peers).bootstrap(restoreRequest == null ? policy : BootstrapPolicy.NEVER);
+        builder.peers(peers);
+        if (restoreRequest != null) {
+          builder.bootstrap(BootstrapPolicy.NEVER);
+        } else if (policy != null) {
+          builder.bootstrap(policy);
+        }
       }
     } catch (StorageException | TransportException e) {
       throw new ConfigurationException("node " + node + ": " + e.getMessage(), e);
