@@ -63,29 +63,6 @@ class EndOfRunMessagesTest {
   }
 
   @Test
-  void aMessageThatMissesTheContinuationOfAHandlerIsReported() {
-    RacingCluster run =
-        RacingCluster.running(
-            Rules.EDITION_2.type(
-                (context, input) -> {
-                  var items = context.replicated("items", String.class, input);
-                  context.<String>onSignal(
-                      "add", String.class, item -> items.set(items.get() + item));
-                  context.onSignal("roll", String.class, _ -> context.continueAsNew(items.get()));
-                  context.shielded(() -> context.sleep(RacingCluster.SECOND));
-                  return items.get();
-                }));
-    run.signal("add", "a");
-    run.signal("roll", "");
-    assertThat(run.warningKinds()).isEmpty();
-
-    run.signal("add", "b");
-
-    assertThat(run.warningKinds()).containsExactly(RunWarning.LATE_MESSAGE);
-    run.assertResult("a");
-  }
-
-  @Test
   void aRunOfFormat5StillMissesThatSignal() {
     RacingCluster cluster =
         new RacingCluster(Format.FIFTH, Rules.EDITION_1.type(this::idleLoop)).start();

@@ -6,12 +6,14 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.HandlerGate;
 import io.raftoral.workflow.engine.replica.InboxIndex;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -135,6 +137,7 @@ final class BranchWaits {
     if (main.journal().isLive()) {
       main.incarnation().host().holdMessages();
     }
+    context.incarnation.handlerGate().onNormalCode(main);
     handlePendingMessages();
   }
 
@@ -231,17 +234,26 @@ final class BranchWaits {
       // overtaking messages.
       BooleanSupplier ends = isCondition ? () -> isOvertaken(branch) || done.getAsBoolean() : done;
       context.lastTurn().onYield(branch);
-      Outcome outcome =
-          handleMessagesUntil(
-              factory,
-              signal,
-              type,
-              event,
-              ends,
-              isCondition ? ends : null,
-              isCondition
-                  || purpose == Operation.Purpose.TIMER
-                  || purpose == Operation.Purpose.SIGNAL);
+      HandlerGate gate = context.incarnation.handlerGate();
+      boolean isCleanupWait = purpose != null && gate.beginWait(branch, purpose);
+      Outcome outcome;
+      try {
+        outcome =
+            handleMessagesUntil(
+                factory,
+                signal,
+                type,
+                event,
+                ends,
+                isCondition ? ends : null,
+                isCondition
+                    || purpose == Operation.Purpose.TIMER
+                    || purpose == Operation.Purpose.SIGNAL);
+      } finally {
+        if (isCleanupWait) {
+          gate.endCleanupWait();
+        }
+      }
       boolean byCondition = isCondition && outcome == null;
       boolean overtaken = handleOvertakingMessages(branch);
       // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
@@ -282,7 +294,7 @@ final class BranchWaits {
                 || branch.handlerFailures().stepFailureEndsChildWait
                     && !event.awaitedChildId().isEmpty());
         reportMutations(branch);
-        Set<String> signals = branch.scope().handledNames();
+        Set<String> signals = context.incarnation.handlerGate().acceptedBy(branch);
         if (!signal.isEmpty()) {
           signals = new TreeSet<>(signals);
           signals.add(signal);
@@ -335,17 +347,38 @@ final class BranchWaits {
     var _ = await(Operation.AwaitJoin::new, "", Void.class, () -> null, ended);
   }
 
-  /** Waits for cancelled cooperative branches, and leaves all messages in the inbox meanwhile. */
-  void awaitWithoutHandlers(BooleanSupplier ended) {
+  /**
+   * Waits for cancelled cooperative branches. Messages stay in the inbox unless those need them.
+   */
+  void awaitCancelled(BooleanSupplier ended) {
     Branch branch = context.branch();
     BranchTurn turn = branch.requireTurn();
-    Operation operation = new Operation.AwaitJoin(Set.of(), branch.journal().operationStartMs());
+    long sinceMs = branch.journal().operationStartMs();
     while (!ended.getAsBoolean()) {
-      turn.watch(ended);
-      var _ = branch.await(operation, () -> null);
+      boolean accepts = needsMessages(branch);
+      Set<String> signals = accepts ? branch.scope().handledNames() : Set.of();
+      turn.watch(() -> ended.getAsBoolean() || needsMessages(branch) != accepts);
+      Outcome outcome =
+          branch.await(
+              new Operation.AwaitJoin(signals, sinceMs),
+              new SignalOrEvent(signals, "", Void.class, () -> null));
+      if (outcome instanceof Outcome.Received received) {
+        dispatcher.handle(received);
+      }
     }
     turn.unwatch();
     turn.resume();
+  }
+
+  /** Whether the cleanup of a branch's cancelled descendants may be waiting for a handler. */
+  private boolean needsMessages(Branch branch) {
+    if (branch.limit().isJournalFull()) {
+      return false;
+    }
+    return context.has(EditionFeature.MESSAGES_FOR_WAITING_CLEANUP)
+        ? context.incarnation.handlerGate().isCleanupWaiting()
+        : context.has(RunFeature.MESSAGES_FOR_STUCK_CLEANUP)
+            && branch.requireTurn().areChildrenStuck();
   }
 
   /** Waits for a signal or another event, whichever comes first. */
@@ -365,8 +398,14 @@ final class BranchWaits {
     @Override
     public @Nullable Outcome poll() {
       InboxEntry entry = nextSignal();
-      Outcome eventOutcome = entry == null ? other.poll() : null;
-      entry = eventOutcome == null ? entry : storedSignalBefore(eventOutcome);
+      BranchTurn turn = context.branch().turn();
+      Outcome eventOutcome = entry == null || turn != null ? other.poll() : null;
+      if (eventOutcome != null) {
+        entry = entry == null ? storedSignalBefore(eventOutcome) : entry;
+        if (entry != null && turn != null && !turn.isPrecededBy(entry.sequence(), eventOutcome)) {
+          return eventOutcome;
+        }
+      }
       return entry == null
           ? eventOutcome
           : dispatcher.receivedOutcome(

@@ -1,6 +1,8 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -35,6 +37,7 @@ final class ChildWait implements Branch.AwaitedEvent {
   private final String id;
 
   private volatile long deadlineMs = RunHead.NEVER;
+  private boolean hasWarned;
 
   ChildWait(RunEnvironment context, String id) {
     this.context = context;
@@ -63,6 +66,20 @@ final class ChildWait implements Branch.AwaitedEvent {
     long cancelledMs = cancelledWithParentMs(child);
     if (cancelledMs == NOT_CANCELLED) {
       return false;
+    }
+    // Shielded code can only be cancelled by a race of its own, which limits this very wait.
+    if (scope.cancellation().isShielded()) {
+      if (context.has(EditionFeature.LOSERS_STOP)) {
+        return false;
+      }
+      if (!hasWarned) {
+        hasWarned = true;
+        context.warn(
+            RunWarning.CODE,
+            "a shielded branch that lost a race kept waiting for child \""
+                + id
+                + "\" to compensate; edition 3 ends that wait");
+      }
     }
     long latestStartMs =
         context

@@ -1,7 +1,11 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.Ending;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.MarkerAnswers;
 import io.raftoral.workflow.engine.replica.Operation;
@@ -21,12 +25,6 @@ import org.jspecify.annotations.Nullable;
  * is the right to execute workflow code, accesses this object.
  */
 final class CooperativeFork<T extends @Nullable Object> {
-  /**
-   * A call of {@code all} with a concurrency limit is refused unless the journal can hold this many
-   * positions per item.
-   */
-  private static final int POSITIONS_PER_ITEM = 10;
-
   private final RunContext context;
   private final Branch parent;
   private final Outcome.Join join;
@@ -43,6 +41,10 @@ final class CooperativeFork<T extends @Nullable Object> {
   private long position;
   private int atOnce;
   private boolean cancelled;
+
+  /** Whether a cancellation has ended a branch of an {@code any}. */
+  private boolean hasCancelledBranch;
+
   private boolean decidedBeforeParentCancel;
   private int decidedBy = ForkJoin.NO_DECIDING_BRANCH;
 
@@ -80,7 +82,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     } catch (Throwable thrown) {
       // A signal handler has failed. Rethrow only after all branches have ended.
       cancelOpenBranches(ForkJoin.HANDLER_FAILED_REASON);
-      context.waits().awaitWithoutHandlers(open::isEmpty);
+      context.waits().awaitCancelled(open::isEmpty);
       throw thrown;
     }
     if (parent.journal().replayNext(new Operation.Join(decidedBy)) == null) {
@@ -96,7 +98,15 @@ final class CooperativeFork<T extends @Nullable Object> {
       parent.sagas().unsettledSteps().markOutlastedCancel();
     }
     if (failure != null) {
+      if (hasCancelledBranch && !(failure instanceof WorkflowCancelledException)) {
+        context.warn(
+            RunWarning.CODE,
+            "a cancelled any threw the failure of its first branch; edition 3 throws the cancellation");
+      }
       throw ForkJoin.toUnchecked(failure);
+    }
+    if (values.size() < branchBodies.size()) {
+      parent.cancellation().throwIfOwnCancelPending();
     }
     return join == Outcome.Join.ALL ? values : values.subList(decidedBy, decidedBy + 1);
   }
@@ -110,22 +120,16 @@ final class CooperativeFork<T extends @Nullable Object> {
   }
 
   private Outcome decideFork(int concurrency) {
-    long maxItems = parent.limit().remainingItemPositions() / POSITIONS_PER_ITEM;
-    if (concurrency < branchBodies.size() && branchBodies.size() > maxItems) {
-      return new Outcome.LimitReached(
-          "the journal of "
-              + context.workflowId()
-              + " has capacity for "
-              + maxItems
-              + " more items, not "
-              + branchBodies.size()
-              + "; none was started. Split the work into several runs");
-    }
-    return new Outcome.Forked(join, branchBodies.size(), concurrency);
+    Outcome refusal =
+        concurrency < branchBodies.size() ? parent.limit().refuseItems(branchBodies.size()) : null;
+    return refusal != null ? refusal : new Outcome.Forked(join, branchBodies.size(), concurrency);
   }
 
   private void startBranches() {
-    while (!cancelled && values.size() < branchBodies.size() && open.size() < atOnce) {
+    while (!cancelled
+        && values.size() < branchBodies.size()
+        && open.size() < atOnce
+        && mayStartItem()) {
       int index = values.size();
       values.add(null);
       open.put(
@@ -137,6 +141,22 @@ final class CooperativeFork<T extends @Nullable Object> {
                   atOnce < branchBodies.size(),
                   () -> runBranch(index)));
     }
+  }
+
+  /** A new item of a shielded loser would never receive the cancellation. */
+  private boolean mayStartItem() {
+    if (values.size() < atOnce || !parent.cancellation().isOwnCancelPending()) {
+      return true;
+    }
+    if (context.has(EditionFeature.LOSERS_STOP)) {
+      return false;
+    }
+    if (parent.cancellation().isShielded()) {
+      context.warn(
+          RunWarning.CODE,
+          "a shielded all started another item although its branch was cancelled; edition 3 starts none");
+    }
+    return true;
   }
 
   private void runBranch(int index) {
@@ -157,6 +177,9 @@ final class CooperativeFork<T extends @Nullable Object> {
       context.children().cancelOpen();
       ForkJoin.warnIfRetryAbandoned(branch, join);
     }
+    if (thrown == null && branch.sagas().hasKeptSaga) {
+      accountForKeptSaga();
+    }
     ForkJoin.recordEnd(branch, thrown == null ? ForkJoin.DONE : context.toFailure(thrown));
     open.remove(index);
     itemAnswers.addAll(branch.scope().markerAnswers());
@@ -169,13 +192,32 @@ final class CooperativeFork<T extends @Nullable Object> {
     }
   }
 
+  /** A loser can return too, if shielded cleanup follows its saga. */
+  private void accountForKeptSaga() {
+    if (join == Outcome.Join.ALL || decidedBy == ForkJoin.NO_DECIDING_BRANCH) {
+      parent.sagas().hasKeptSaga |= !parent.cancellation().hasOwnShield();
+    } else {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "a branch lost a race after its saga had ended, so it kept that saga's steps; check whether they must be undone."
+              + " Move the code that follows the saga into it");
+    }
+  }
+
   private void onBranchEnded(int index, Branch branch, @Nullable Throwable thrown) {
     boolean decides = join == Outcome.Join.RACE || (thrown != null) == (join == Outcome.Join.ALL);
     // If one branch has to succeed and all fail, the parent receives the failure of the first.
-    if (decides || join == Outcome.Join.ANY && index == 0) {
+    boolean isFirst = join == Outcome.Join.ANY && index == 0;
+    boolean isCancelled =
+        join == Outcome.Join.ANY
+            && thrown != null
+            && branch.scope().endingOf(thrown) == Ending.CANCELLED;
+    boolean prefersCancel = context.has(EditionFeature.CANCELLED_ANY);
+    if (decides || (prefersCancel ? !hasCancelledBranch && (isFirst || isCancelled) : isFirst)) {
       failure = thrown;
       reported = branch.scope();
     }
+    hasCancelledBranch |= isCancelled;
     if (decides) {
       decidedBy = index;
       decidedBeforeParentCancel = !parent.cancellation().isOwnCancelPending();

@@ -79,6 +79,7 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   private @Nullable FailureHandling handling;
   private boolean ranHere;
+  private boolean mayHaveRunEarlier;
 
   /** Since when a request with the operation key may have taken effect. */
   private long doubtedSinceMs;
@@ -134,7 +135,10 @@ final class EffectAttempt<T extends @Nullable Object> {
         previous != null
             ? previous.doubtedSinceMs
             : inherited != null && inheritsKey() ? inherited.getFirstUsedMs() : RunHead.NEVER;
-    signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
+    signals =
+        context.signals().canRunHandlers()
+            ? context.incarnation.handlerGate().acceptedBy(branch)
+            : Set.of();
     variables = branch.turn() == null ? null : branch.scope().captureInheritedVariables();
     codec =
         new ResultCodec<>(
@@ -183,6 +187,11 @@ final class EffectAttempt<T extends @Nullable Object> {
   /** Whether the journal ends this attempt with a cancellation that may have interrupted it. */
   boolean wasInterrupted() {
     return branch.journal().position() >= position && branch.effects().wasInFlight(position);
+  }
+
+  /** Whether an earlier owner may have started this failed attempt without recording it. */
+  boolean mayHaveRunEarlier() {
+    return mayHaveRunEarlier;
   }
 
   String description() {
@@ -249,6 +258,7 @@ final class EffectAttempt<T extends @Nullable Object> {
       throw thrown;
     }
     branch.journal().blocker().blockIfPostponed();
+    mayHaveRunEarlier = branch.effects().wasInFlight(position);
     BranchTurn turn = branch.turn();
     if (branch.journal().lastNotes().getOutlastedCancel()
         || turn != null
@@ -266,7 +276,11 @@ final class EffectAttempt<T extends @Nullable Object> {
     context.counts().add(done.counts());
     handling = done.handling();
     blockOnUnrecordedState();
-    HandlerBranches.throwHandlerFailure(branch, false);
+    // Otherwise the code gets the result first, because it may register the compensation
+    // afterwards.
+    if (!context.has(EditionFeature.CONTINUATIONS_COMPENSATE)) {
+      HandlerBranches.throwHandlerFailure(branch, false);
+    }
     var _ = context.waits().handleOvertakingMessages(branch);
     context.lastTurn().onResumed(branch);
     return done.result();
@@ -403,6 +417,7 @@ final class EffectAttempt<T extends @Nullable Object> {
       long lastChangeCount = branch.changeCount();
       boolean canHandleMessages =
           !signals.isEmpty()
+              && !context.incarnation.handlerGate().isClosedFor(branch)
               && !branch.handlerFailures().hasHandlerFailure(false)
               && !branch.limit().isJournalFull()
               && !branch.journal().blocker().isPostponed();

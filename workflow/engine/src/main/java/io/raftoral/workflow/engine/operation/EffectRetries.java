@@ -9,6 +9,7 @@ import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
@@ -51,7 +52,7 @@ final class EffectRetries<T extends @Nullable Object> {
   private T runAndReportFailure() {
     try {
       return runAttempts();
-    } catch (RuntimeException ended) {
+    } catch (RuntimeException | ContinueAsNew ended) {
       context.inheritedKeys().dropOvertaken(context.branch());
       if (isFailing) {
         BranchScope scope = context.branch().scope();
@@ -92,14 +93,23 @@ final class EffectRetries<T extends @Nullable Object> {
     isFailing = !(result instanceof Result.Value);
     isInDoubt |= result instanceof Result.Unknown;
     if (result instanceof Result.Failure failure
-        && rules.factsOf(failure).mayTakeEffectLater(options.thenWait())) {
+        && mayTakeEffectLater(attempt, rules.factsOf(failure))) {
       isInDoubt = true;
       // A step that polls may ask for retries for days.
       if (!failure.isA(RetryLaterException.class.getName())) {
         attempt.markDoubtful();
       }
     }
+    if (isFailing) {
+      context.branch().handlerFailures().throwIfPreempted();
+    }
     return result;
+  }
+
+  /** A refused connection rules out only this node's execution of the attempt. */
+  private boolean mayTakeEffectLater(EffectAttempt<T> attempt, FailureFacts facts) {
+    return facts.mayTakeEffectLater(options.thenWait())
+        || attempt.mayHaveRunEarlier() && facts.provesNotExecuted();
   }
 
   /** Reports a handler's cancelled step at once: the main code may have compensated or returned. */

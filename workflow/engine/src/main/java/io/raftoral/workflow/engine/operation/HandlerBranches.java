@@ -59,7 +59,7 @@ final class HandlerBranches {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
-      Ending ending = Ending.of(thrown, branch);
+      Ending ending = branch.scope().endingOf(thrown);
       if (ending == Ending.CANCELLED) {
         context.warn(
             RunWarning.UNHANDLED_MESSAGE,
@@ -73,6 +73,7 @@ final class HandlerBranches {
         recordFailure(branch, registeringBranch.scope(), thrown);
       }
     }
+    context.incarnation.handlerGate().onHandlerEnded(branch);
   }
 
   /**
@@ -172,12 +173,6 @@ final class HandlerBranches {
           (message.update() ? "update " : "signal ")
               + message.name()
               + " was handled after the workflow's code had returned, so the result does not reflect it; await Workflow.handlersFinished() before reading what handlers change");
-    } else if (context.branch().handlerFailures().hasPendingContinuation()) {
-      context.warn(
-          RunWarning.LATE_MESSAGE,
-          (message.update() ? "update " : "signal ")
-              + message.name()
-              + " was handled while cleanup delayed another handler's continueAsNew, so the next run's input does not reflect it; set a field, and continue as new in the entry method");
     }
   }
 
@@ -188,7 +183,7 @@ final class HandlerBranches {
     try {
       result = this.<T>runCode(code);
     } catch (Throwable thrown) {
-      Ending ending = Ending.of(thrown, branch);
+      Ending ending = branch.scope().endingOf(thrown);
       if (ending.cancelsHandlers() && hasOpenHandlers(branch)) {
         if (ending.isFailure()) {
           context.suspension().check(branch, thrown);
@@ -203,6 +198,7 @@ final class HandlerBranches {
     boolean isMain = branch.path().equals(BranchPath.MAIN);
     if (isMain) {
       branch.incarnation().markMainReturned();
+      branch.incarnation().handlerGate().onNormalCode(branch);
     }
     finishHandlers(branch, isMain);
     throwHandlerFailure(branch, true);
@@ -271,10 +267,12 @@ final class HandlerBranches {
     return turn != null && turn.hasChildren();
   }
 
+  /** The cleanup of the cancelled handlers may start further ones, which are cancelled next. */
   private void cancelHandlers(Branch branch) {
-    if (hasOpenHandlers(branch)) {
-      branch.requireTurn().cancelChildren("the workflow code ended while the handler was waiting");
-      context.waits().awaitWithoutHandlers(() -> !hasOpenHandlers(branch));
+    while (hasOpenHandlers(branch)) {
+      BranchTurn turn = branch.requireTurn();
+      turn.cancelHandlersExcept(branch);
+      context.waits().awaitCancelled(() -> !turn.hasCancelledChildren());
     }
   }
 

@@ -171,10 +171,8 @@ public final class RunCode implements RunProgram {
       throw new IllegalStateException(missingCodeMessage());
     }
     Branch branch = context.branch();
-    while (services.capabilities().deployments().lacksActiveMarker(info)) {
-      branch.pause(ANNOUNCEMENT_POLL_MS);
-      branch.markProgress();
-    }
+    branch.stallWhile(
+        () -> services.capabilities().deployments().lacksActiveMarker(info), ANNOUNCEMENT_POLL_MS);
     Operation.End operation = run(type, context);
     branch.incarnation().guard().onCodeEnded(operation.end());
     if (branch.incarnation().host().servesQueries()) {
@@ -308,12 +306,13 @@ public final class RunCode implements RunProgram {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (ContinueAsNew next) {
+      context.incarnation.handlerGate().warnIfOutdated(next);
       byte[] input = withUnknownProperties(next, workflowType.inputType(), context.branch());
       return new Operation.End(
           Outcome.Ended.continued(input, next.transfersChildren()), next.value());
     } catch (WorkflowCancelledException cancelled) {
       RunStatus status =
-          Ending.of(cancelled, context.branch()) == Ending.CANCELLED
+          context.branch().scope().endingOf(cancelled) == Ending.CANCELLED
               ? RunStatus.CANCELLED
               : RunStatus.FAILED;
       return new Operation.End(new Outcome.Ended(status, Result.Failure.of(cancelled)), null);

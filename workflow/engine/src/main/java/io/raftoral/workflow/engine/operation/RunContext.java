@@ -437,7 +437,12 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     if (checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw toException(what, tooLarge);
     }
-    throw new ContinueAsNew(json, new TypedValue(payloads, type, input), options.children());
+    throw new ContinueAsNew(
+        json,
+        new TypedValue(payloads, type, input),
+        options.children(),
+        branch.scope().runningHandler != null,
+        incarnation.handlerGate().onContinue(branch));
   }
 
   @Override
@@ -535,15 +540,16 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     }
     Branch branch = branch();
     branch.scope().checkNotNested();
+    VersionMarkers markers = new VersionMarkers(branch);
     Integer existing = branch.scope().version(changeId);
     Operation.MarkVersion operation = new Operation.MarkVersion(changeId, newest);
     if (existing != null) {
-      branch.journal().markers().warnIfOutdated(operation, existing);
+      markers.warnIfOutdated(operation, existing);
       return existing;
     }
-    int version = branch.journal().markers().replayVersion(operation);
+    int version = markers.replayVersion(operation);
     if (version == VersionMarkers.NO_VERSION) {
-      version = branch.journal().markers().chooseVersion(operation);
+      version = markers.chooseVersion(operation);
       if (version > 0) {
         branch.journal().produce(new Outcome.VersionMarked(changeId, version));
       }
@@ -581,7 +587,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     recordDeferredCheckpoint();
     Branch branch = branch();
     branch.scope().checkNotNested();
-    branch.markYield(YieldPoint.Kind.COMMIT, branch.scope().handledNames());
+    branch.markYield(YieldPoint.Kind.COMMIT, incarnation.handlerGate().acceptedBy(branch));
     branch.journal().awaitOutputCommit();
   }
 

@@ -147,6 +147,9 @@ final class SignalDispatcher {
         }
       } else {
         Object handlerResult = handler.code().apply(argument);
+        if (!scope.cancellation().hasObservedCancel()) {
+          context.incarnation.handlerGate().onHandlerFinished(entry.name());
+        }
         returned = new TypedValue(context.payloads(), handler.result(), handlerResult);
         result =
             context.encodeResult(

@@ -80,7 +80,8 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** Null until the branch has a large value. */
   private volatile @Nullable BranchTransfers transfers;
 
-  private volatile boolean awaitsCodec;
+  /** Whether the thread waits for a codec, or for another precondition of its replay. */
+  private volatile boolean stalled;
 
   /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
@@ -366,6 +367,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     if (operation.isStep() || operation instanceof Operation.SetTimer) {
       cancellation().refuseIfCancelled(operation);
     }
+    if (operation.isStep() || operation instanceof Operation.Poll) {
+      handlerFailures().throwIfPreempted();
+    }
     journal.checkHandlerIsOpen(operation);
     incarnation.beforeOperation();
     if (effectDepth == 0) {
@@ -559,11 +563,11 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
 
   /** Whether a failure or a transfer delays the thread, possibly during its replay. Any thread. */
   boolean isStalled() {
-    return awaitsCodec || isTransferring() || journal.blocker().isBlocking();
+    return stalled || isTransferring() || journal.blocker().isBlocking();
   }
 
   private <T> T retryUntilCodecWorks(Supplier<T> work) {
-    awaitsCodec = true;
+    stalled = true;
     try {
       for (int failures = 1; ; failures++) {
         pause(services.backoffMs(failures) * (isTransferring() ? STORE_BACKOFF_FACTOR : 1));
@@ -574,7 +578,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
         }
       }
     } finally {
-      awaitsCodec = false;
+      stalled = false;
       markProgress();
       try (ShortLock _ = host.hold()) {
         host.blockage().endKeyWait();
@@ -608,6 +612,16 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   public void parkUntil(BooleanSupplier ready) {
     parkUntil(ready, RunHead.NEVER, false);
     markProgress();
+  }
+
+  /** Delays the replay while a condition holds. The run's timeout waits for that replay. */
+  public void stallWhile(BooleanSupplier condition, long pollMs) {
+    while (condition.getAsBoolean()) {
+      stalled = true;
+      pause(pollMs);
+      markProgress();
+    }
+    stalled = false;
   }
 
   /** Waits for {@code ms} milliseconds, without recording a timer. */
@@ -738,10 +752,13 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     return lastYield;
   }
 
-  /** Whether a cancellation is about to end the current operation. */
+  /** Whether a cancellation is about to end the current operation. Requires the lock. */
   boolean isBeingCancelled() {
     Operation operation = currentOperation;
-    return operation != null && operation.isCancellable() && cancellation().pendingCancel() != null;
+    return operation != null
+        && operation.isCancellable()
+        && cancellation().pendingCancel() != null
+        && !effects.outlastsCancel();
   }
 
   /**

@@ -94,7 +94,7 @@ public final class BranchCancellation {
   }
 
   /** Delivers this branch's own cancellation without an entry, which replay does not need. */
-  void throwIfOwnCancelPending() {
+  public void throwIfOwnCancelPending() {
     if (isOwnCancelPending()) {
       throw deliver(String.valueOf(ownCancelReason));
     }
@@ -199,7 +199,7 @@ public final class BranchCancellation {
   }
 
   /** Whether this is a compensation or shielded code. Other threads may ask during an operation. */
-  boolean isShielded() {
+  public boolean isShielded() {
     return shieldDepth > 0 || forkedInShield;
   }
 
@@ -223,6 +223,11 @@ public final class BranchCancellation {
     ownCancelReason = reason;
   }
 
+  /** Whether this branch itself was cancelled, even if its code has yet to see that. */
+  boolean hasOwnCancel() {
+    return ownCancelReason != null;
+  }
+
   void enterShield() {
     shieldDepth++;
   }
@@ -232,7 +237,7 @@ public final class BranchCancellation {
   }
 
   /** Whether this branch itself, rather than an ancestor, has entered a shield. */
-  boolean hasOwnShield() {
+  public boolean hasOwnShield() {
     return shieldDepth > 0;
   }
 }

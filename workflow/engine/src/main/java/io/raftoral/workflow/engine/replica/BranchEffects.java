@@ -12,6 +12,7 @@ import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,7 @@ public final class BranchEffects {
   private final RunServices services;
 
   /**
-   * The start of the last cancelled attempt that may have begun earlier, which format 6 cannot
+   * The start of the last unsuccessful attempt that may have begun earlier, which format 6 cannot
    * record; 0 if none. Confined to the branch's thread.
    */
   private long doubtedPosition;
@@ -311,14 +312,17 @@ public final class BranchEffects {
   }
 
   /**
-   * Notes in the next entry how a cancellation has met an attempt, and returns the outcome to
-   * record.
+   * Notes in the next entry how a cancellation or a failover has met an attempt, and returns the
+   * outcome to record.
    *
    * @param position the journal's next position when the attempt started
    */
   Outcome noteCancellation(Operation.Effect effect, long position, Outcome outcome) {
     BranchJournal journal = branch.journal();
-    if (outcome instanceof Outcome.Cancelled && mayHaveBegunEarlier(effect, position)) {
+    boolean hasFailed =
+        outcome instanceof Outcome.EffectDone done && done.result() instanceof Result.Failure;
+    if ((hasFailed || outcome instanceof Outcome.Cancelled)
+        && mayHaveBegunEarlier(effect, position)) {
       doubtedPosition = position;
       if (FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
         journal.annotateNext(EntryNotes.newBuilder().setEffectMayHaveBegun(true).build());
@@ -339,7 +343,7 @@ public final class BranchEffects {
     return outcome;
   }
 
-  /** Whether the cancellation in the last entry ends an attempt that may have been running. */
+  /** Whether the last entry ends an attempt that may have been running, here or on another node. */
   public boolean wasInFlight(long position) {
     EntryNotes notes = branch.journal().lastNotes();
     return notes.getEffectInFlight()
@@ -576,6 +580,14 @@ public final class BranchEffects {
   /** Whether an attempt is running that only its own timeout interrupts. */
   boolean isFinishing() {
     return running != null && running.state == StopState.FINISHING;
+  }
+
+  /**
+   * Whether code is running that a cancellation waits for: a verifier, or an attempt that may
+   * finish.
+   */
+  boolean outlastsCancel() {
+    return running != null && (!running.cancellable || running.state.outlastsCancel());
   }
 
   /** Whether an effect runs on the branch's thread. */

@@ -55,8 +55,8 @@ public final class BranchJournal {
   /** When the entry that was replayed last was first applied, on the group's clock. */
   private long replayedEntryMs;
 
-  /** Created on first use, since few workflows have markers. */
-  private @Nullable VersionMarkers markers;
+  /** The change IDs for which the branch has been warned that it stays on an old code path. */
+  Set<String> outdatedChanges = Set.of();
 
   /** The notes for the next entry that this branch produces. */
   private EntryNotes nextNotes = EntryNotes.getDefaultInstance();
@@ -87,13 +87,6 @@ public final class BranchJournal {
 
   JournalWriter writer() {
     return writer;
-  }
-
-  public VersionMarkers markers() {
-    if (markers == null) {
-      markers = new VersionMarkers(branch);
-    }
-    return markers;
   }
 
   /** The last position that the thread has replayed or produced. */

@@ -5,6 +5,7 @@ import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayDeque;
@@ -40,6 +41,11 @@ public final class BranchSagas {
 
   /** Like {@link #lastStep}, at the end of the latest saga that has dropped its compensations. */
   public @Nullable String lastSagaStep;
+
+  /**
+   * Whether an unshielded saga of this branch, or of one that it has joined, has kept its steps.
+   */
+  public boolean hasKeptSaga;
 
   /**
    * A side effect call that ended after a failed attempt.
@@ -87,16 +93,23 @@ public final class BranchSagas {
     try {
       String saga = location();
       T result = steps.run(code -> compensations.push(marked(code, saga, compensations.size())));
+      checkNotCancelled(!compensations.isEmpty());
       own.warnAboutCancelledSteps(branch.incarnation()::warn);
       if (!compensations.isEmpty()) {
         lastSagaStep = lastStep;
       }
       return result;
     } catch (Throwable failed) {
-      if (!Ending.of(failed, branch).compensates()) {
+      Ending ending = branch.scope().endingOf(failed);
+      if (!ending.compensates(host.info())) {
+        if (ending == Ending.PREEMPTED && !compensations.isEmpty()) {
+          warnSkipped("a handler");
+        }
         throw failed;
       }
-      suspendIfListed(failed);
+      if (ending.isFailure()) {
+        suspendIfListed(failed);
+      }
       warnAboutUnsettled(own, !compensations.isEmpty());
       // Cancellation is deferred until compensation has finished.
       compensationDepth++;
@@ -115,6 +128,23 @@ public final class BranchSagas {
       sagaSteps = outer;
       own.moveTo(unsettledSteps());
       branch.incarnation().closeSaga();
+    }
+  }
+
+  /** A shield at the end of a saga's body may have deferred the cancellation of its branch. */
+  private void checkNotCancelled(boolean hasCompensations) {
+    BranchCancellation cancellation = branch.cancellation();
+    if (branch.turn() == null || !cancellation.isOwnCancelPending()) {
+      hasKeptSaga |= hasCompensations && !cancellation.hasOwnShield();
+    } else if (host.info().has(EditionFeature.LOSERS_STOP)) {
+      cancellation.throwIfOwnCancelPending();
+    } else if (hasCompensations) {
+      branch
+          .incarnation()
+          .warn(
+              RunWarning.OUTCOME_UNKNOWN,
+              "a saga kept its steps although its branch was cancelled, because it ended with shielded code;"
+                  + " check whether they must be undone. Edition 3 compensates them");
     }
   }
 
@@ -206,6 +236,7 @@ public final class BranchSagas {
 
   @SuppressWarnings("ReferenceEquality") // an exception cannot suppress itself
   private void compensate(ArrayDeque<Saga.Compensation> compensations, Throwable originalFailure) {
+    ContinueAsNew continuation = null;
     while (!compensations.isEmpty()) {
       UnsettledSteps steps = new UnsettledSteps();
       sagaSteps = steps;
@@ -219,8 +250,16 @@ public final class BranchSagas {
                   + child
                   + "\", which the end of the run terminates; await the child's result");
         }
-      } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
-        throw engine;
+      } catch (Incarnation.ThreadDiscarded discarded) {
+        throw discarded;
+      } catch (ContinueAsNew next) {
+        if (!host.info().has(EditionFeature.CONTINUATIONS_COMPENSATE)) {
+          if (!compensations.isEmpty()) {
+            warnSkipped("another compensation");
+          }
+          throw next;
+        }
+        continuation = continuation == null ? next : continuation;
       } catch (Throwable failed) {
         suspendIfListed(failed);
         FailedStep step = failedStep();
@@ -242,6 +281,16 @@ public final class BranchSagas {
         }
       }
     }
+    if (continuation != null && !(originalFailure instanceof ContinueAsNew)) {
+      throw continuation;
+    }
+  }
+
+  private void warnSkipped(String cause) {
+    warnIncomplete(
+        "was skipped, because "
+            + cause
+            + " continued as new; undo its saga's steps by hand. Edition 3 compensates first");
   }
 
   private void warnIncomplete(String problem) {

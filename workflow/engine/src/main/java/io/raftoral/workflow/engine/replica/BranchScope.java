@@ -3,6 +3,8 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.lang.reflect.Type;
@@ -142,7 +144,7 @@ public final class BranchScope {
         new BranchCancellation(
             branch, host, parent == null ? null : parent.cancellation, isHandler);
     sagas = new BranchSagas(branch, host, parent == null ? null : parent.sagas, isHandler);
-    handlerFailures = new HandlerFailures(branch, host);
+    handlerFailures = new HandlerFailures(host.info(), this::isInOwnCleanup);
     limit =
         new JournalLimit(
             branch, host, services.config().limits(), parent == null ? null : parent.limit, kind);
@@ -162,6 +164,29 @@ public final class BranchScope {
 
   JournalLimit limit() {
     return limit;
+  }
+
+  /** Classifies what leaves this branch's code. */
+  public Ending endingOf(Throwable thrown) {
+    return switch (thrown) {
+      case Incarnation.ThreadDiscarded _ -> Ending.DISCARDED;
+      case ContinueAsNew next -> isPreempted(next) ? Ending.PREEMPTED : Ending.CONTINUED;
+      case WorkflowCancelledException _ when cancellation.wasCancelled() -> Ending.CANCELLED;
+      default -> Ending.FAILED;
+    };
+  }
+
+  /** A handler's pending continuation also replaces the code's own. */
+  private boolean isPreempted(ContinueAsNew next) {
+    return !isHandler()
+        && runningHandler == null
+        && (next.isFromHandler() || handlerFailures.hasPendingContinuation());
+  }
+
+  private boolean isInOwnCleanup() {
+    return host.info().has(EditionFeature.SHIELDS_DEFER_HANDLER_FAILURES)
+        ? cancellation.hasOwnShield()
+        : sagas.hasOwnCompensation();
   }
 
   /** Throws if {@code operation} is not allowed now. */

@@ -42,6 +42,9 @@ public final class BranchTurn {
    */
   @GuardedByRun private @Nullable Grant grant;
 
+  /** The last message that precedes the event which ends this wait; unlimited until that is due. */
+  private volatile long lastMessageBeforeEvent = Long.MAX_VALUE;
+
   /** Whether this branch's thread is evaluating a condition for the scheduler. */
   private boolean evaluating;
 
@@ -64,6 +67,7 @@ public final class BranchTurn {
   private long evaluatedAt;
   private boolean conditionMet;
   private boolean cancelledWhileDeferred;
+  private int cleanupSleeps;
 
   /** For a handler, the number of unfinished side effect calls in all its branches. */
   private int openEffects;
@@ -221,8 +225,32 @@ public final class BranchTurn {
     return turns.openHandlers() == (handler == null ? 0 : 1);
   }
 
-  /** Cancels the unfinished branches and handlers that this branch started. */
-  public void cancelChildren(String reason) {
+  /** Cancels the open handlers that this branch has registered, except for one branch. */
+  public void cancelHandlersExcept(Branch spared) {
+    for (BranchTurn child : children) {
+      if (child.branch != spared && child.branch.scope().isHandler()) {
+        child.cancel("the workflow code ended while the handler was waiting");
+      }
+    }
+  }
+
+  /** Whether a cancelled branch or handler that this branch started is unfinished. */
+  public boolean hasCancelledChildren() {
+    return children.stream().anyMatch(child -> child.branch.cancellation().hasOwnCancel());
+  }
+
+  /** Whether all descendants wait for conditions, and no cancellation is about to end a wait. */
+  public boolean areChildrenStuck() {
+    return children.stream()
+        .allMatch(
+            child -> child.awaitsCondition() && !child.isLosing() && child.areChildrenStuck());
+  }
+
+  int countCleanupSleep() {
+    return ++cleanupSleeps;
+  }
+
+  private void cancelChildren(String reason) {
     children.forEach(child -> child.cancel(reason));
   }
 
@@ -370,6 +398,28 @@ public final class BranchTurn {
     branch.pollAgain();
   }
 
+  /**
+   * Whether a message precedes the event that ends this branch's wait. Messages carry no time, so
+   * that applies to all that had arrived when the event was first found due. Reads the store.
+   */
+  public boolean isPrecededBy(long message, Outcome event) {
+    if (lastMessageBeforeEvent == Long.MAX_VALUE) {
+      if (event instanceof Outcome.ChildEnded) {
+        // A child's end is read from the store, which may be ahead of the run's notifications.
+        RunHead head = branch.services().reader().headOrNull(host.info().slot(), host.info().run());
+        lastMessageBeforeEvent = head == null ? message : head.requests().signals();
+      } else if (event instanceof Outcome.TimerFired
+          && !Objects.requireNonNull(waiter).drainsInbox()) {
+        lastMessageBeforeEvent = host.lastVisibleSignal();
+      }
+    }
+    return message <= lastMessageBeforeEvent;
+  }
+
+  long lastMessageBeforeEvent() {
+    return lastMessageBeforeEvent;
+  }
+
   /** Whether a signal that several branches await may go to this one. */
   public boolean mayReceive(String signal) {
     return handler != null && handler == turns.exclusive()
@@ -397,6 +447,7 @@ public final class BranchTurn {
    * cancellation instead.
    */
   public void resumeAfterWait() {
+    lastMessageBeforeEvent = Long.MAX_VALUE;
     boolean wasCancelled = branch.cancellation().isOwnCancelPending();
     resume();
     if (!wasCancelled) {
@@ -493,6 +544,7 @@ public final class BranchTurn {
     // The loser of a race must not consume a message.
     BranchTurn predecessor =
         wasCancelled != branch.cancellation().isOwnCancelPending()
+                || !Objects.requireNonNull(waiter).isCurrent()
             ? this
             : turns
                 .eventOrder()

@@ -17,11 +17,23 @@ public final class ContinueAsNew extends Error {
   /** Whether the new run takes over this run's children. */
   private final boolean transferChildren;
 
-  public ContinueAsNew(byte[] input, TypedValue value, boolean children) {
+  private final boolean fromHandler;
+
+  /** How many handlers had finished when the input was fixed. */
+  private final long reflectedHandlers;
+
+  public ContinueAsNew(
+      byte[] input,
+      TypedValue value,
+      boolean children,
+      boolean fromHandler,
+      long reflectedHandlers) {
     super("the workflow continues as a new run", null, false, false);
     this.input = input;
     this.value = value;
     this.transferChildren = children;
+    this.fromHandler = fromHandler;
+    this.reflectedHandlers = reflectedHandlers;
   }
 
   public byte[] input() {
@@ -31,6 +43,14 @@ public final class ContinueAsNew extends Error {
   /** The value that {@link #input} encodes. */
   public TypedValue value() {
     return value;
+  }
+
+  boolean isFromHandler() {
+    return fromHandler;
+  }
+
+  long reflectedHandlers() {
+    return reflectedHandlers;
   }
 
   public boolean transfersChildren() {

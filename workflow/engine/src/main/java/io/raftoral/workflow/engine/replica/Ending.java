@@ -1,11 +1,12 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 
 /**
  * The ways in which the code of a saga, a handler, a branch or a run ends without a result, and
  * what each means for its sagas and open handlers. Code that returns keeps its sagas' steps, and
- * lets its handlers finish.
+ * lets its handlers finish. {@code BranchScope.endingOf} classifies what the code has thrown.
  */
 public enum Ending {
   /** The code has thrown an exception or error. */
@@ -14,34 +15,28 @@ public enum Ending {
   /** The code has received a cancellation, and has thrown it. */
   CANCELLED,
 
-  /** The code has called {@code continueAsNew}, or one of its handlers has. */
+  /** The code has called {@code continueAsNew}, with an input that reflects its steps. */
   CONTINUED,
+
+  /** One of its handlers has called {@code continueAsNew}, without knowing how far the code got. */
+  PREEMPTED,
 
   /** Only this replica's thread ends. Another one replays the run. */
   DISCARDED;
-
-  /** Classifies what leaves the code of a branch. */
-  public static Ending of(Throwable thrown, Branch branch) {
-    return switch (thrown) {
-      case Incarnation.ThreadDiscarded _ -> DISCARDED;
-      case ContinueAsNew _ -> CONTINUED;
-      case WorkflowCancelledException _ when branch.cancellation().wasCancelled() -> CANCELLED;
-      default -> FAILED;
-    };
-  }
 
   /** Whether the exception is the code's result, which {@code suspendOn} may prevent. */
   public boolean isFailure() {
     return switch (this) {
       case FAILED, CANCELLED -> true;
-      case CONTINUED, DISCARDED -> false;
+      case CONTINUED, PREEMPTED, DISCARDED -> false;
     };
   }
 
   /** Whether a saga that ends in this way undoes its steps. */
-  boolean compensates() {
+  boolean compensates(RunInfo run) {
     return switch (this) {
       case FAILED, CANCELLED -> true;
+      case PREEMPTED -> run.has(EditionFeature.CONTINUATIONS_COMPENSATE);
       case CONTINUED, DISCARDED -> false;
     };
   }
@@ -49,7 +44,7 @@ public enum Ending {
   /** Whether the branch cancels its open handlers. Their changes could no longer reach a result. */
   public boolean cancelsHandlers() {
     return switch (this) {
-      case FAILED, CANCELLED, CONTINUED -> true;
+      case FAILED, CANCELLED, CONTINUED, PREEMPTED -> true;
       case DISCARDED -> false;
     };
   }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -21,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which event the owner of a cooperative run records first if several are due, as after an
  * outage. Messages come first, in arrival order, and timers fire in the order of their deadlines.
- * Otherwise a timeout could win against the signal that arrived in time. Replay follows the
- * journal, so this order is not part of the format.
+ * Otherwise a timeout could win against the signal that arrived in time. An event does not wait for
+ * messages that arrive after it is due. Replay follows the journal, so this order is not part of
+ * the format.
  *
  * <p>An event wakes only the branch that is next, so its cost does not depend on how many wait.
  */
@@ -40,6 +42,9 @@ final class EventOrder {
   /** The branches whose event has to follow an older message, or the exclusive handler. */
   @GuardedByRun private final Set<BranchTurn> postponed = new LinkedHashSet<>();
 
+  /** The postponed branches whose event precedes later messages, in the order of those events. */
+  @GuardedByRun private final SequencedSet<BranchTurn> overdue = new LinkedHashSet<>(2);
+
   @GuardedByRun private final NavigableSet<Waiter> timers = new TreeSet<>(Waiter.BY_DEADLINE);
   @GuardedByRun private long nextSequence;
 
@@ -52,6 +57,11 @@ final class EventOrder {
       return operation instanceof Operation.Wait wait ? wait.span().untilMs() : RunHead.NEVER;
     }
 
+    /** Whether this is the engine's wait for an empty inbox, whose timer has always been due. */
+    boolean drainsInbox() {
+      return deadlineMs() == 0;
+    }
+
     /** The signal that ends the wait, or empty. */
     private String signal() {
       return operation instanceof Operation.Wait wait && wait.purpose() == Operation.Purpose.SIGNAL
@@ -59,8 +69,16 @@ final class EventOrder {
           : "";
     }
 
+    /**
+     * False if the gate has closed during a side effect, which cannot be interrupted as a wait is.
+     */
+    boolean isCurrent() {
+      return !(operation instanceof Operation.Effect
+          && turn.branch().incarnation().handlerGate().isClosedFor(turn.branch()));
+    }
+
     private boolean handles(String name) {
-      return !signal().equals(name) && operation.signals().contains(name);
+      return !signal().equals(name) && operation.signals().contains(name) && isCurrent();
     }
   }
 
@@ -90,6 +108,7 @@ final class EventOrder {
     try (ShortLock _ = host.hold()) {
       dispatchers.remove(waiter.turn);
       postponed.remove(waiter.turn);
+      overdue.remove(waiter.turn);
       timers.remove(waiter);
       SequencedMap<BranchTurn, Waiter> queue = receivers.get(waiter.signal());
       if (queue != null) {
@@ -106,7 +125,9 @@ final class EventOrder {
   /** Adds the names of the messages that some branch accepts. Requires the lock. */
   void addAcceptedMessages(Set<String> names) {
     names.addAll(receivers.keySet());
-    dispatchers.values().forEach(each -> names.addAll(each.operation.signals()));
+    dispatchers.values().stream()
+        .filter(Waiter::isCurrent)
+        .forEach(each -> names.addAll(each.operation.signals()));
   }
 
   @Nullable BranchTurn firstReceiver(String signal) {
@@ -152,7 +173,14 @@ final class EventOrder {
           turn.pollAgain();
         }
       }
-    } else if (oldest.sequence() <= host.lastVisibleSignal()) {
+      return;
+    }
+    while (exclusive == null
+        && !overdue.isEmpty()
+        && overdue.getFirst().lastMessageBeforeEvent() < oldest.sequence()) {
+      overdue.removeFirst().pollAgain();
+    }
+    if (oldest.sequence() <= host.lastVisibleSignal()) {
       Objects.requireNonNull(listener(oldest, competes)).pollAgain();
     }
   }
@@ -166,6 +194,9 @@ final class EventOrder {
   private void postpone(Waiter waiter) {
     try (ShortLock _ = host.hold()) {
       postponed.add(waiter.turn);
+      if (waiter.turn.lastMessageBeforeEvent() != Long.MAX_VALUE) {
+        overdue.add(waiter.turn);
+      }
     }
   }
 
@@ -191,6 +222,11 @@ final class EventOrder {
     }
     Predicate<Waiter> competes = other -> !inExclusiveHandler || other.turn.handler() == exclusive;
     Header oldest = oldestMessage(event, competes);
+    if (oldest != null
+        && !(event instanceof Outcome.Received)
+        && !waiter.turn.isPrecededBy(oldest.sequence(), event)) {
+      oldest = null;
+    }
     BranchTurn listener = oldest == null ? null : listener(oldest, competes);
     if (event instanceof Outcome.Received received
         && (oldest == null

@@ -1,7 +1,9 @@
 package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.RunFeature;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * 2, that is only ever a {@link ContinueAsNew}.
  */
 public final class HandlerFailures {
-  private final Branch branch;
-  private final RunHost host;
+  private final RunInfo run;
+  private final BooleanSupplier inCleanup;
 
   /**
    * An exception that a signal handler has thrown, and that has yet to be rethrown in this branch.
@@ -26,9 +28,9 @@ public final class HandlerFailures {
   /** Whether a wait for a child rethrows {@link #handlerStepFailure} too. */
   public boolean stepFailureEndsChildWait;
 
-  HandlerFailures(Branch branch, RunHost host) {
-    this.branch = branch;
-    this.host = host;
+  HandlerFailures(RunInfo run, BooleanSupplier inCleanup) {
+    this.run = run;
+    this.inCleanup = inCleanup;
   }
 
   /**
@@ -54,16 +56,21 @@ public final class HandlerFailures {
 
   /** Whether the exceptions of handlers have to wait, because they would abandon cleanup. */
   public boolean defersHandlerFailures() {
-    boolean inCleanup =
-        host.info().has(EditionFeature.SHIELDS_DEFER_HANDLER_FAILURES)
-            ? branch.cancellation().hasOwnShield()
-            : branch.sagas().hasOwnCompensation();
-    return inCleanup && host.info().has(RunFeature.DEFERRED_HANDLER_FAILURES);
+    return inCleanup.getAsBoolean() && run.has(RunFeature.DEFERRED_HANDLER_FAILURES);
   }
 
   /** Whether a handler has fixed the next run's input, and this branch has yet to end the run. */
   public boolean hasPendingContinuation() {
     return handlerFailure instanceof ContinueAsNew;
+  }
+
+  /** In edition 3, throws a handler's continuation instead of starting further work. */
+  public void throwIfPreempted() {
+    if (hasPendingContinuation()
+        && run.has(EditionFeature.CONTINUATIONS_COMPENSATE)
+        && takeHandlerFailure(false) instanceof ContinueAsNew continuation) {
+      throw continuation;
+    }
   }
 
   /** Whether an exception of a signal handler can be rethrown now. */

@@ -48,6 +48,7 @@ public final class Incarnation {
   private final long number;
   private final RunProgram.Execution execution;
   private final ReplayGuard guard = new ReplayGuard(this);
+  private final HandlerGate handlerGate = new HandlerGate(this);
 
   /**
    * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary
@@ -147,6 +148,10 @@ public final class Incarnation {
 
   void beforeOperation() {
     execution.beforeOperation();
+  }
+
+  public HandlerGate handlerGate() {
+    return handlerGate;
   }
 
   public ReplayGuard guard() {

@@ -18,6 +18,13 @@ public final class JournalLimit {
    */
   private static final int ITEM_ALLOWANCE = 20;
 
+  /** A bounded {@code all} is refused unless the journal can hold this many positions per item. */
+  private static final int POSITIONS_PER_ITEM = 10;
+
+  /** Ends the message of that refusal. The wording is fixed, because replay recognizes it. */
+  private static final String NO_ITEM_STARTED =
+      "; none was started. Split the work into several runs";
+
   private final Branch branch;
   private final RunHost host;
   private final RunLimits limits;
@@ -69,6 +76,10 @@ public final class JournalLimit {
 
   /** Records that the code has reached the limit, and returns the exception to throw. */
   LimitExceededException deliver(String message) {
+    if (message.endsWith(NO_ITEM_STARTED)
+        && host.info().has(RunFeature.STEPS_AFTER_REFUSED_ITEMS)) {
+      return new LimitExceededException(message);
+    }
     if (hasCompensationCapacity()) {
       home.compensationLimitReached = message;
     } else {
@@ -92,9 +103,20 @@ public final class JournalLimit {
     return (long) ITEM_ALLOWANCE * limits.maxJournal();
   }
 
-  /** How many more positions the items of a bounded {@code all} could use. */
-  public long remainingItemPositions() {
-    return itemAllowance() + maxJournal() - branch.incarnation().positionCount();
+  /** Returns the outcome of a bounded {@code all} whose items may not fit, or else null. */
+  public @Nullable Outcome refuseItems(int count) {
+    long remaining = itemAllowance() + maxJournal() - branch.incarnation().positionCount();
+    long maxItems = remaining / POSITIONS_PER_ITEM;
+    return count <= maxItems
+        ? null
+        : new Outcome.LimitReached(
+            "the journal of "
+                + host.info().workflowId()
+                + " has capacity for "
+                + maxItems
+                + " more items, not "
+                + count
+                + NO_ITEM_STARTED);
   }
 
   boolean isItem() {

@@ -53,6 +53,10 @@ enum StopState {
     return this == CANCELLING || this == CANCELLED || this == CANCELLED_AND_TIMED_OUT;
   }
 
+  boolean outlastsCancel() {
+    return this == FINISHING || this == CANCELLING;
+  }
+
   /** Whether the workflow still waits for the body's result. */
   boolean isAwaited() {
     return this == RUNNING || this == FINISHING || this == CANCELLING;

@@ -347,7 +347,7 @@ final class Turns {
     pauseWanted = false;
     Set<String> messages = new HashSet<>(acceptedByHolder);
     if (exclusive != null) {
-      messages.addAll(main.scope().handledNames());
+      messages.addAll(main.incarnation().handlerGate().acceptedBy(main));
     }
     // Otherwise every branch has already looked at the inbox.
     if (exclusive != null || !main.incarnation().isIdle()) {

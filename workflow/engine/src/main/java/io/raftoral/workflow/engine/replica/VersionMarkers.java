@@ -5,7 +5,6 @@ import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.util.HashSet;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Replays and decides the version markers of one branch. Confined to the branch's thread. */
@@ -19,10 +18,7 @@ public final class VersionMarkers {
   private final RunHost host;
   private final RunServices services;
 
-  /** The change IDs for which {@link #warnIfOutdated} has stored a warning. */
-  private Set<String> outdatedChanges = Set.of();
-
-  VersionMarkers(Branch branch) {
+  public VersionMarkers(Branch branch) {
     this.branch = branch;
     journal = branch.journal();
     reader = journal.reader();
@@ -130,11 +126,11 @@ public final class VersionMarkers {
   /** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */
   public void warnIfOutdated(Operation.MarkVersion operation, int version) {
     if (version < operation.newest()
-        && !outdatedChanges.contains(operation.changeId())
+        && !journal.outdatedChanges.contains(operation.changeId())
         && journal.isLive()
         && version < activeVersion(operation, Deployments.NOW)) {
-      outdatedChanges = new HashSet<>(outdatedChanges);
-      outdatedChanges.add(operation.changeId());
+      journal.outdatedChanges = new HashSet<>(journal.outdatedChanges);
+      journal.outdatedChanges.add(operation.changeId());
       branch
           .incarnation()
           .warn(

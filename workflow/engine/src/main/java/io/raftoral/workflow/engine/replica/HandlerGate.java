@@ -1,0 +1,182 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps handlers from changing state that the next run's input can no longer reflect.
+ *
+ * <p>{@code continueAsNew} fixes that input, but {@code finally} blocks and compensations still
+ * run. In edition 3, the call therefore cancels the open handlers and <i>closes</i> the gate:
+ * messages stay in the inbox, which the next run inherits. Two exceptions keep the run from
+ * hanging:
+ *
+ * <ul>
+ *   <li>Handlers start while cleanup waits for a condition, which one of them may have to fulfil.
+ *   <li>The gate reopens if the code returns or waits without a shield. The engine cannot see
+ *       whether an exception has replaced the continuation, and cleanup is expected to be shielded.
+ * </ul>
+ *
+ * <p>In every edition, a handler that finishes after the input was fixed is reported. Replay
+ * arrives at the same state, which only the holder of the turn changes. Any thread may read it.
+ */
+public final class HandlerGate {
+  /** Cleanup that sleeps this often is polling for a condition. */
+  private static final int POLLING_SLEEPS = 100;
+
+  private final Incarnation incarnation;
+
+  /** The branch that a continuation unwinds, or is about to; null if the gate is open. */
+  private volatile @Nullable Branch unwinding;
+
+  private final AtomicInteger cleanupConditions = new AtomicInteger();
+  private final AtomicLong finishedHandlers = new AtomicLong();
+  private volatile String lastHandler = "";
+
+  HandlerGate(Incarnation incarnation) {
+    this.incarnation = incarnation;
+  }
+
+  /** The messages for which a branch starts handlers now. */
+  public Set<String> acceptedBy(Branch branch) {
+    return isClosedFor(branch) ? Set.of() : branch.scope().handledNames();
+  }
+
+  public boolean isClosedFor(Branch branch) {
+    return unwinding != null && !isCleanupWaiting() && branch.path().equals(BranchPath.MAIN);
+  }
+
+  /** Whether shielded code waits for something that a handler may have to do. */
+  public boolean isCleanupWaiting() {
+    return cleanupConditions.get() > 0;
+  }
+
+  /** Called when code fixes the next run's input. Returns how many handlers that reflects. */
+  public long onContinue(Branch caller) {
+    BranchScope scope = caller.scope();
+    if (scope.runningHandler != null) {
+      onHandlerFinished(scope.runningHandler);
+    }
+    BranchTurn main = main().turn();
+    if (main != null
+        && closes()
+        && !scope.answersUpdate
+        && (unwinding == null || !scope.isHandler())) {
+      main.cancelHandlersExcept(caller);
+      setUnwinding(caller);
+    }
+    return finishedHandlers.get();
+  }
+
+  /** Called when a handler's code has made all its changes. */
+  public void onHandlerFinished(String name) {
+    lastHandler = name;
+    finishedHandlers.incrementAndGet();
+  }
+
+  /**
+   * Called at the end of a handler's branch, which may have passed a continuation to the main one.
+   */
+  public void onHandlerEnded(Branch handler) {
+    if (!closes()) {
+      return;
+    }
+    if (main().handlerFailures().hasPendingContinuation()) {
+      setUnwinding(main());
+    } else if (handler.equals(unwinding)) {
+      setUnwinding(null);
+    }
+  }
+
+  /** Called before a wait. If it returns true, {@link #endCleanupWait} must follow. */
+  public boolean beginWait(Branch branch, Operation.Purpose purpose) {
+    BranchTurn turn = branch.turn();
+    if (turn == null || purpose == Operation.Purpose.RETRY || purpose == Operation.Purpose.CHILD) {
+      return false;
+    }
+    BranchCancellation cancellation = branch.cancellation();
+    if (!cancellation.isShielded()) {
+      if (!cancellation.isOwnCancelPending()) {
+        onNormalCode(branch);
+      }
+      return false;
+    }
+    boolean polls =
+        purpose == Operation.Purpose.TIMER
+            && (unwinding != null || cancellation.wasCancelled())
+            && turn.countCleanupSleep() >= POLLING_SLEEPS;
+    if (purpose != Operation.Purpose.CONDITION && !polls) {
+      return false;
+    }
+    cleanupConditions.incrementAndGet();
+    onCleanupWaitsChanged();
+    return true;
+  }
+
+  public void endCleanupWait() {
+    cleanupConditions.decrementAndGet();
+    onCleanupWaitsChanged();
+  }
+
+  /** Reopens the gate if a continuation should have unwound the code that this branch executes. */
+  public void onNormalCode(Branch branch) {
+    Branch unwound = unwinding;
+    if (unwound != null
+        && (unwound.scope().isHandler()
+            ? branch.scope().isWithin(unwound.scope())
+            : !branch.scope().belongsToHandler())
+        && !unwound.handlerFailures().hasPendingContinuation()) {
+      setUnwinding(null);
+    }
+  }
+
+  /**
+   * Reports the handlers that have finished too late for the input with which the run continues.
+   */
+  public void warnIfOutdated(ContinueAsNew continuation) {
+    if (finishedHandlers.get() > continuation.reflectedHandlers()) {
+      incarnation.warn(
+          RunWarning.LATE_MESSAGE,
+          "message "
+              + lastHandler
+              + " was handled after continueAsNew was called, so the next run's input does not reflect it;"
+              + " clean up first, await Workflow.handlersFinished(), and then continue as new in the entry method");
+    }
+  }
+
+  private void setUnwinding(@Nullable Branch branch) {
+    unwinding = branch;
+    wakeMain();
+  }
+
+  private void onCleanupWaitsChanged() {
+    if (unwinding != null) {
+      wakeMain();
+    }
+  }
+
+  /** Has the main branch check again which messages it accepts. */
+  private void wakeMain() {
+    if (incarnation.isAlive()) {
+      main().requireTurn().interruptWait();
+      main().pollAgain();
+    }
+  }
+
+  private boolean closes() {
+    return incarnation.host().info().has(EditionFeature.MESSAGES_FOLLOW_CONTINUATION);
+  }
+
+  private Branch main() {
+    try (ShortLock _ = incarnation.host().hold()) {
+      return Objects.requireNonNull(incarnation.branch(BranchPath.MAIN));
+    }
+  }
+}
