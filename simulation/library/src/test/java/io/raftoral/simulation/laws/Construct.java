@@ -41,7 +41,10 @@ public enum Construct {
   CONTINUE(
       2,
       """
-      if (root.equals("run0")) { note = "continuing " + @; Workflow.continueAsNew("run1"); }"""),
+      if (input.equals("run0") && !root.startsWith("update")) {
+        note = "continuing " + @;
+        Workflow.continueAsNew("run1" + deposits + "+" + root);
+      }"""),
 
   LOOP(5, "for (int i# : new int[] {0, 1}) {\n$0}", "iteration"),
   UNLESS_STOPPED(1, "if (!stop) {\n$0}", "body"),
@@ -85,7 +88,7 @@ public enum Construct {
       1, child("Workflow.id() + \":\" + @", "child#.cancel(\"by its parent\")"), "child"),
   UNAWAITED_CHILD(1, child("Workflow.id() + \":\" + @", ""), "child"),
 
-  // Mistakes, which edition 2 may refuse.
+  // Mistakes, which later editions may refuse.
   EFFECT_WRITES_FIELD(1, "writeField(@); readField(@ + \"/read\");"),
   EFFECT_WRITES_ARGUMENT(
       1, "Order order# = new Order(); writeOrder(@, order#); readOrder(@ + \"/read\", order#);"),
@@ -128,9 +131,15 @@ public enum Construct {
 
   private static String fork(String method) {
     return noteForeignFailure(
-        "Workflow."
-            + method
-            + "(List.<Callable<Integer>>of(() -> {\n$0  return 0;\n}, () -> {\n$1  return 1;\n}));");
+        """
+        Workflow.%s(List.<Callable<Integer>>of(() -> {
+        $0  note = "finished " + @ + " 0branch";
+          return 0;
+        }, () -> {
+        $1  note = "finished " + @ + " 1branch";
+          return 1;
+        }));"""
+            .formatted(method));
   }
 
   /** Records it if a statement throws the failure of other code, such as a handler. */

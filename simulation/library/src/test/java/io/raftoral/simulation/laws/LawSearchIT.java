@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The long search. The simulator's README describes its {@code laws.*} system properties. */
 class LawSearchIT {
   static Stream<Integer> editions() {
-    return Stream.of(System.getProperty("laws.editions", "2,1").split(",")).map(Integer::valueOf);
+    return Stream.of(System.getProperty("laws.editions", "3,2,1").split(",")).map(Integer::valueOf);
   }
 
   @ParameterizedTest(name = "edition {0}")

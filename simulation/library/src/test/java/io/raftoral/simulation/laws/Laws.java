@@ -13,6 +13,7 @@ import io.raftoral.workflow.wire.Answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -69,6 +70,7 @@ final class Laws {
       return;
     }
     checkMessages();
+    checkDeposits();
     checkUpdates();
     checkCancellationRequest();
     checkChildStarts();
@@ -76,6 +78,7 @@ final class Laws {
     for (Run run : execution.runs) {
       checkHandlers(run);
       checkSagas(run);
+      checkLosingSagas(run);
       checkFailures(run);
       checkChildrenOfBranches(run);
     }
@@ -187,10 +190,50 @@ final class Laws {
     }
   }
 
+  /**
+   * Each handler deposits its message's ID when it ends or continues as new. The next run's input
+   * is the balance, followed by the root of the code that has computed it.
+   */
+  private void checkDeposits() {
+    List<Run> chain = mainRuns.stream().sorted(Comparator.comparingLong(Run::number)).toList();
+    for (int i = 0; i + 1 < chain.size(); i++) {
+      Run run = chain.get(i);
+      if (run.status() != RunStatus.CONTINUED_AS_NEW) {
+        continue;
+      }
+      String input = chain.get(i + 1).description().input();
+      List<String> balance = List.of(input.replace("\"", "").split("\\+"));
+      Note continuing =
+          run.notes("continuing").stream()
+              .filter(note -> isWithin(note.tag(), balance.getLast()))
+              .toList()
+              .getLast();
+      for (Note handling : run.notes("handling")) {
+        String id = handling.tag();
+        if (balance.contains(id) || id.startsWith("letter")) {
+          continue;
+        }
+        require(
+            !run.noted("handled", id) || run.reports().count(RunWarning.LATE_MESSAGE) > 0,
+            Rule.DEPOSIT_IS_PASSED_ON_OR_REPORTED,
+            id);
+        // As documented, handlers run while cleanup awaits a condition.
+        require(
+            run.notes().indexOf(handling) < run.notes().lastIndexOf(continuing)
+                || program.awaitsInCleanup(),
+            Rule.DEPOSIT_IS_PASSED_ON,
+            id);
+      }
+    }
+  }
+
   private void checkHandlers(Run run) {
     for (Note note : run.notes("handling")) {
       String id = note.tag();
       if (id.startsWith("letter") || wasTerminated(run)) {
+        continue;
+      }
+      if (continuesWithin(run, id)) {
         continue;
       }
       if (id.startsWith("message") && !run.noted("handled", id)) {
@@ -243,11 +286,46 @@ final class Laws {
             calls(run).noneMatch(tag -> isWithin(tag, undo)),
             Rule.SUCCESSFUL_SAGA_IS_NOT_COMPENSATED,
             saga);
-      } else if (run.status() != RunStatus.TERMINATED
-          && run.notes("continuing").stream().noneMatch(note -> isWithin(note.tag(), saga))) {
+      } else if (run.status() != RunStatus.TERMINATED && !continuesWithin(run, saga)) {
         boolean finished =
             calls(run).anyMatch((undo + "/refund")::equals) && !run.noted("caught", undo);
-        require(finished || failedByItself(run, undo), Rule.COMPENSATION_FINISHES, saga);
+        finished |= failedByItself(run, undo);
+        if (saga.startsWith("run")
+            && run.notes("continuing").stream().anyMatch(note -> !note.tag().startsWith("run"))) {
+          require(finished, Rule.INTERRUPTED_SAGA_IS_REFUNDED, saga);
+          require(
+              finished || run.reports().count("compensation-incomplete") > 0,
+              Rule.INTERRUPTED_SAGA_IS_REFUNDED_OR_REPORTED,
+              saga);
+        } else {
+          require(finished, Rule.COMPENSATION_FINISHES, saga);
+        }
+      }
+    }
+  }
+
+  private static boolean continuesWithin(Run run, String block) {
+    return run.notes("continuing").stream().anyMatch(note -> isWithin(note.tag(), block));
+  }
+
+  /** Once one branch of a race has finished, the other one keeps no further charge. */
+  private void checkLosingSagas(Run run) {
+    Map<String, String> losers = new HashMap<>();
+    for (Note note : run.notes("finished", "succeeded")) {
+      if (note.kind().equals("finished") && note.tag().matches(".*\\d(race|any)")) {
+        String other = note.detail().equals("0branch") ? "/1branch" : "/0branch";
+        losers.putIfAbsent(note.tag(), note.tag() + other);
+      } else if (note.kind().equals("succeeded")
+          && losers.values().stream()
+              .anyMatch(
+                  loser ->
+                      isWithin(note.tag(), loser)
+                          && !isCleanup(note.tag().substring(loser.length())))) {
+        require(false, Rule.LOSING_SAGA_IS_REFUNDED, note);
+        require(
+            run.reports().count("outcome-unknown") > 0,
+            Rule.LOSING_SAGA_IS_REFUNDED_OR_REPORTED,
+            note);
       }
     }
   }
@@ -336,9 +414,7 @@ final class Laws {
     String branch = fork < 0 ? tag.split("/", 2)[0] : tag.substring(0, fork + "branch".length());
     String path = tag.substring(branch.length());
     // As documented, continueAsNew rethrows a cancellation, even in a compensation.
-    boolean continued =
-        run.notes("continuing").stream().anyMatch(each -> isWithin(each.tag(), tag));
-    require(continued || !path.contains("undo"), Rule.COMPENSATION_FINISHES, note);
+    require(continuesWithin(run, tag) || !path.contains("undo"), Rule.COMPENSATION_FINISHES, note);
     require(!path.contains("cleanup"), Rule.SHIELDED_CLEANUP_IS_NOT_CANCELLED, note);
     require(
         fork >= 0 || !tag.startsWith("run") || isCancelled(), Rule.CALL_HAS_ITS_OWN_OUTCOME, note);

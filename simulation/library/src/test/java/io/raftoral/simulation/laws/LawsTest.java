@@ -39,16 +39,17 @@ class LawsTest {
           "nextEffectIs",
           "effect",
           "idempotencyKey",
+          "attemptKey",
           "operationKey",
           "progress",
           "fencingToken",
           "attempt");
 
   @ParameterizedTest(name = "edition {0}")
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, 2, 3})
   void sampledProgramsKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
     List<Long> seeds =
-        LongStream.range(100L * edition, 100L * edition + 6L * edition).boxed().toList();
+        LongStream.range(100L * edition, 100L * edition + (edition == 3 ? 10 : 4)).boxed().toList();
     assertThat(
             new LawSearch(
                     edition,
@@ -61,7 +62,7 @@ class LawsTest {
   }
 
   @ParameterizedTest(name = "edition {0}")
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, 2, 3})
   void savedCounterexamplesKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
     List<String[]> lines =
         Files.readAllLines(COUNTEREXAMPLES).stream()

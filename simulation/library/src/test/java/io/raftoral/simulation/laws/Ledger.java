@@ -5,6 +5,7 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ public final class Ledger {
       this.ledger = ledger;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     public String serve(String tag, String argument) {
       return ledger.call(tag, argument, 0);
     }

@@ -43,7 +43,7 @@ public record Program(
   public enum Change {
     /** Adds a handler, and steps that {@code changed} guards. */
     MARKER,
-    /** Declares edition 2. */
+    /** Declares the next edition, if there is one. */
     EDITION,
     /** Appends an unguarded step to the handler and the entry method, which is incompatible. */
     UNGUARDED
@@ -86,6 +86,21 @@ public record Program(
 
   boolean has(Construct... any) {
     return has(List.of(any)::contains);
+  }
+
+  /** Whether a compensation or a {@code finally} block awaits a condition. */
+  boolean awaitsInCleanup() {
+    return awaitsInCleanup(main) || awaitsInCleanup(handler);
+  }
+
+  private static boolean awaitsInCleanup(List<Statement> block) {
+    return block.stream()
+        .anyMatch(
+            each ->
+                each.blocks.stream().anyMatch(Program::awaitsInCleanup)
+                    || ((each.construct == Construct.SAGA || each.construct == Construct.FINALLY)
+                        && constructs(each.blocks.getLast())
+                            .anyMatch(Construct.AWAIT_FLAG::equals)));
   }
 
   /** Whether a delay of a few seconds can change the order of the program's steps. */

@@ -23,7 +23,7 @@ final class ProgramSource {
       import java.util.*;
       import java.util.concurrent.Callable;
 
-      @DistributedWorkflow(name = "generated"$OPTIONS)
+      @DistributedWorkflow(name = "generated"$OPTIONS)$DEFAULTS
       public class Generated {
       private final Ledger ledger;
       private final Ledger.Service service;
@@ -36,6 +36,7 @@ final class ProgramSource {
       private String input = "";
       private String status = "open";
       private String written = "";
+      private String deposits = "";
 
       public Generated(Ledger ledger, Ledger.Service service) {
         this.ledger = ledger;
@@ -55,6 +56,7 @@ final class ProgramSource {
         note = "handling " + root;
         try {
       $HANDLER$IN_HANDLER  } catch (RuntimeException e) { caught(root, e); throw e; }
+        deposits += "+" + root;
         note = "handled " + root;
       $AFTER_HANDLER}
 
@@ -79,21 +81,21 @@ final class ProgramSource {
   private static final Map<String, String> EFFECTS =
       new TreeMap<>(
           Map.of(
-              "call", effect("call", "", 0),
-              "added", effect("added", "", 0),
-              "fail", effect("fail", "", 1),
+              "call", effect("call", "$NO_RETRY", 0),
+              "added", effect("added", "$NO_RETRY", 0),
+              "fail", effect("fail", "$NO_RETRY", 1),
               "flaky", effect("flaky", "retry = @Retry(attempts = 2, backoff = \"17s\")", 1),
               "exhaust", effect("exhaust", "retry = @Retry(attempts = 2, backoff = \"17s\")", 2),
               "once", effect("once", "delivery = Delivery.AT_MOST_ONCE", 0),
               "writeField",
                   """
-                  @SideEffect void writeField(String tag) { written = ledger.call(tag, "", 0); }
-                  @SideEffect void readField(String tag) { ledger.call(tag, written, 0); }
+                  @SideEffect($NO_RETRY) void writeField(String tag) { written = ledger.call(tag, "", 0); }
+                  @SideEffect($NO_RETRY) void readField(String tag) { ledger.call(tag, written, 0); }
                   """,
               "writeOrder",
                   """
-                  @SideEffect void writeOrder(String tag, Order order) { order.paymentId = ledger.call(tag, "", 0); }
-                  @SideEffect void readOrder(String tag, Order order) { ledger.call(tag, order.paymentId, 0); }
+                  @SideEffect($NO_RETRY) void writeOrder(String tag, Order order) { order.paymentId = ledger.call(tag, "", 0); }
+                  @SideEffect($NO_RETRY) void readOrder(String tag, Order order) { ledger.call(tag, order.paymentId, 0); }
                   """));
 
   private static final Pattern WAIT =
@@ -107,7 +109,8 @@ final class ProgramSource {
 
   /** Returns the class without a package declaration. The first build has no {@code change}. */
   static String render(Program program, int edition, @Nullable Change change) {
-    return new ProgramSource().renderClass(program, change == Change.EDITION ? 2 : edition, change);
+    int declared = change == Change.EDITION ? Math.min(edition + 1, 3) : edition;
+    return new ProgramSource().renderClass(program, declared, change);
   }
 
   private String renderClass(Program program, int edition, @Nullable Change change) {
@@ -124,7 +127,7 @@ final class ProgramSource {
     String initialize =
         (handler.contains("plain") ? "  plain++;\n" : "")
             + (handler.contains("replicated") ? "  replicated++;\n" : "");
-    String options = edition == 2 ? ", edition = 2" : scheduling(program);
+    String options = edition >= 2 ? ", edition = " + edition : scheduling(program);
     // A handler cannot take steps under THREADS.
     boolean threads = options.contains("THREADS");
     String source =
@@ -132,6 +135,7 @@ final class ProgramSource {
             .replace("$IN_HANDLER", threads ? "" : "$GUARDED")
             .replace("$AFTER_HANDLER", threads ? "" : "$UNGUARDED")
             .replace("$OPTIONS", options)
+            .replace("$DEFAULTS", edition >= 3 ? " @SideEffectDefaults(timeout = \"1m\")" : "")
             .replace("$INITIALIZE", initialize)
             .replace("$DISPATCH", dispatch)
             .replace("$MAIN", main)
@@ -140,9 +144,13 @@ final class ProgramSource {
             .replace(
                 "$UNGUARDED",
                 change == Change.UNGUARDED ? "  added(root + \"/added\", \"\");\n" : "")
-            .replace("IS_STEP_FAILURE", (edition == 2 ? "Workflow" : "Failures") + ".isStepFailure")
-            .replace("BEGIN_SHIELD", edition == 2 ? "Workflow.shielded(() -> {" : "")
-            .replace("END_SHIELD", edition == 2 ? "return 0; });" : "");
+            .replace("IS_STEP_FAILURE", (edition >= 2 ? "Workflow" : "Failures") + ".isStepFailure")
+            .replace("BEGIN_SHIELD", edition >= 2 ? "Workflow.shielded(() -> {" : "")
+            .replace("END_SHIELD", edition >= 2 ? "return 0; });" : "");
+    if (edition >= 3) {
+      // Its steps have timeouts, which the lint requires these blocks to catch.
+      source = source.replace("catch (RuntimeException ", "catch (Exception ");
+    }
     for (int i = 0; source.contains("$GUARDED"); i++) {
       String step = "  if (Workflow.changed(\"c#\")) added(root + \"/added#\", \"\");\n";
       source =
@@ -152,7 +160,10 @@ final class ProgramSource {
     StringBuilder result = new StringBuilder(source);
     for (var effect : EFFECTS.entrySet()) {
       if (source.contains(" " + effect.getKey() + "(")) {
-        result.append(effect.getValue());
+        result.append(
+            effect
+                .getValue()
+                .replace("$NO_RETRY", edition >= 3 ? "retry = @Retry(attempts = 1)" : ""));
       }
     }
     return result + "}\n";

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
@@ -16,7 +17,7 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.sessions.JqwikSession;
 
-/** Generates programs of up to 12 statements, in which any construct nests in any other. */
+/** Generates small programs, in which any construct nests in any other. */
 public final class Programs {
   private Programs() {}
 
@@ -31,8 +32,14 @@ public final class Programs {
         .toList();
   }
 
-  /** Returns the program of a seed. One seed in eight may contain mistakes. */
+  /**
+   * Returns the program of a seed. One seed in eight may contain mistakes, and odd seeds combine
+   * the ways in which branches and runs end.
+   */
   static Program of(long seed) {
+    if (seed % 2 == 1) {
+      return withEndings(seed);
+    }
     Set<Construct> grammar = EnumSet.allOf(Construct.class);
     grammar.removeIf(construct -> construct.isMistake() && seed % 8 != 0);
     return of(seed, grammar, grammar);
@@ -45,6 +52,56 @@ public final class Programs {
     List<Program> result = new ArrayList<>();
     JqwikSession.run(() -> result.add(programs(main, handler).generator(1).next(random).value()));
     return result.getFirst();
+  }
+
+  /** Returns a program in which most statements are in sagas or cleanup, or continue as new. */
+  private static Program withEndings(long seed) {
+    Set<Construct> grammar =
+        EnumSet.of(
+            Construct.CALL,
+            Construct.THROW,
+            Construct.SLEEP,
+            Construct.AWAIT_FLAG,
+            Construct.CONTINUE,
+            Construct.CATCH_DECLINED,
+            Construct.FINALLY,
+            Construct.SAGA,
+            Construct.ANY,
+            Construct.RACE);
+    Random random = new Random(new SplittableRandom(seed).nextLong());
+    Program base = of(seed, grammar, grammar);
+    String text =
+        new Program(
+                base.topology(),
+                base.start(),
+                base.change(),
+                base.ending(),
+                mayContinue(base.main(), random),
+                mayContinue(base.handler(), random))
+            .toString();
+    return Program.parse(
+        Pattern.compile("\\b(CALL|CONTINUE)\\b")
+            .matcher(text)
+            .replaceAll(
+                match ->
+                    match.group().equals("CALL") && random.nextInt(5) == 0
+                        ? "RACE{%s}{%s}".formatted(mayCleanUp(random), mayCleanUp(random))
+                        : mayCleanUp(random)));
+  }
+
+  private static List<Statement> mayContinue(List<Statement> block, Random random) {
+    Statement last = new Statement(Construct.CONTINUE, List.of());
+    return random.nextInt(3) == 0 ? Stream.concat(block.stream(), Stream.of(last)).toList() : block;
+  }
+
+  /** Returns a replacement for the statement {@code $1}. */
+  private static String mayCleanUp(Random random) {
+    return switch (random.nextInt(5)) {
+      case 0 -> "FINALLY{$1}{CALL}";
+      case 1 -> "SAGA{FINALLY{$1}{CALL}}{}";
+      case 2 -> "SAGA{FINALLY{$1}{SLEEP}}{}";
+      default -> "$1";
+    };
   }
 
   /** Returns a program of calls and control flow, in which each saga begins with a call. */
@@ -62,12 +119,13 @@ public final class Programs {
             Construct.ALL,
             Construct.RACE,
             Construct.CHILD);
-    return Program.parse(of(seed, grammar, grammar).toString().replace("SAGA{", "SAGA{CALL "));
+    Program program = of(seed, grammar, without(grammar, Construct.CONTINUE));
+    return Program.parse(program.toString().replace("SAGA{", "SAGA{CALL "));
   }
 
   private static Arbitrary<Program> programs(Set<Construct> main, Set<Construct> handler) {
     // A handler that signals its own run would never stop.
-    Set<Construct> inHandler = without(without(handler, Construct.CONTINUE), Construct.SIGNAL_MAIN);
+    Set<Construct> inHandler = without(handler, Construct.SIGNAL_MAIN);
     return Combinators.combine(
             Arbitraries.frequency(
                 Tuple.of(27, Topology.ONE_NODE),
@@ -109,7 +167,7 @@ public final class Programs {
 
   private static Arbitrary<List<List<Statement>>> nestedBlocks(
       Construct construct, int size, Set<Construct> grammar) {
-    // Only the main branch can continue as new.
+    // Only the main branch and its handlers can continue as new.
     Set<Construct> nested = construct.forks() ? without(grammar, Construct.CONTINUE) : grammar;
     return switch (construct.roles.size()) {
       case 0 -> Arbitraries.just(List.of());

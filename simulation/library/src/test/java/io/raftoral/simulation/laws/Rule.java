@@ -2,7 +2,7 @@ package io.raftoral.simulation.laws;
 
 /**
  * A checked consequence of a law. Law 0 stands for other guarantees of the manual. The comment on a
- * rule that only edition 2 must follow states the documented behaviour of edition 1.
+ * rule that only later editions must follow states the documented behaviour of the earlier ones.
  */
 enum Rule {
   VALID_PROGRAM_IS_ACCEPTED(0, 1),
@@ -21,9 +21,19 @@ enum Rule {
   /** The exception is thrown into the main code, and waiting handlers are cancelled at the end. */
   UNFINISHED_HANDLER_IS_REPORTED(1, 2),
   SENT_MESSAGE_IS_HANDLED_OR_REPORTED(1, 1),
+  DEPOSIT_IS_PASSED_ON_OR_REPORTED(1, 1),
+  /** Handlers still start during the cleanup that follows {@code continueAsNew}. */
+  DEPOSIT_IS_PASSED_ON(1, 3),
 
   COMPENSATION_FINISHES(2, 1),
   SUCCESSFUL_SAGA_IS_NOT_COMPENSATED(2, 1),
+  INTERRUPTED_SAGA_IS_REFUNDED_OR_REPORTED(2, 1),
+  /** A handler's {@code continueAsNew} skips the compensations of the main code. */
+  INTERRUPTED_SAGA_IS_REFUNDED(2, 3),
+  /** A branch may catch its cancellation, and finish its saga. */
+  LOSING_SAGA_IS_REFUNDED_OR_REPORTED(2, 2),
+  /** A saga succeeds if its branch loses a race during shielded code at its end. */
+  LOSING_SAGA_IS_REFUNDED(2, 3),
   /** A {@code finally} block is not shielded. */
   SHIELDED_CLEANUP_IS_NOT_CANCELLED(2, 2),
 
