@@ -1,13 +1,32 @@
 from __future__ import annotations
 
+import pickle
 import unittest
 from datetime import timedelta
 from decimal import Decimal
 from typing import Any
 
-from raftoral import TaskError, _failures
+from raftoral import Cancelled, Rejected, TaskError, Unavailable, WorkflowFailed, _failures
 
 YEAR_MS = 365 * 24 * 3600 * 1000
+
+
+class CardDeclined(TaskError):
+    def __init__(self, card: str, cents: int) -> None:
+        super().__init__(f"{card} cannot pay {cents}", retryable=False)
+
+
+class PicklingTest(unittest.TestCase):
+    """Process pools and Celery pickle the exceptions of their tasks."""
+
+    def test_every_exception_keeps_its_type_message_and_fields(self) -> None:
+        for error in [
+            Rejected(409, "RUN_ENDED", "too late"), WorkflowFailed("w", "FAILED", "Type", "message", "trace"),
+            TaskError("busy", retry_after_seconds=3), CardDeclined("visa", 5), Unavailable("down"), Cancelled(),
+        ]:
+            with self.subTest(error=error):
+                copy = pickle.loads(pickle.dumps(error))
+                self.assertEqual((type(copy), str(copy), vars(copy)), (type(error), str(error), vars(error)))
 
 
 class FailuresTest(unittest.TestCase):

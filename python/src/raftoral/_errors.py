@@ -2,8 +2,23 @@
 
 from __future__ import annotations
 
+from typing import Any
 
-class TaskError(Exception):
+
+def _restore(kind: type[BaseException], args: tuple[Any, ...]) -> BaseException:
+    error = kind.__new__(kind)
+    error.args = args
+    return error
+
+
+class _Picklable(Exception):
+    """Crosses process boundaries. By default, `pickle` passes `args` to a constructor that expects other values."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _restore, (type(self), self.args), self.__dict__
+
+
+class TaskError(_Picklable):
     """Fails an attempt. Any other exception is a retryable failure without a minimum delay.
 
     The workflow sees the class name as the failure type, so subclass it to distinguish failures.
@@ -19,7 +34,7 @@ class Cancelled(BaseException):
     """Raised by `Task.check`. It is not an `Exception`, so that `except Exception` does not swallow it."""
 
 
-class Rejected(Exception):
+class Rejected(_Picklable):
     """The console rejected a request, and repeating it will not help. `code` is, for example, `RUN_ENDED`."""
 
     def __init__(self, status: int, code: str, detail: str) -> None:
@@ -32,7 +47,7 @@ class Unavailable(Exception):
     """A request got no definite response. It may have been executed."""
 
 
-class WorkflowFailed(Exception):
+class WorkflowFailed(_Picklable):
     """A run ended without a result. `status` is `FAILED`, `CANCELLED`, `TERMINATED` or `TIMED_OUT`."""
 
     def __init__(self, workflow_id: str, status: str, failure_type: str, message: str, trace: str) -> None:
