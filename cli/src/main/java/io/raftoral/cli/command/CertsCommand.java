@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
     description = {
       "Generate development certificates: a certificate authority (CA), and node and client certificates.",
       "An existing CA in DIR is reused. The named certificates are regenerated, and running nodes reload"
-          + " them within about two seconds."
+          + " them within about two seconds. Copies of the replaced files are kept in DIR/replaced."
     },
     mixinStandardHelpOptions = true)
 public final class CertsCommand implements Callable<Integer> {
@@ -130,6 +130,9 @@ public final class CertsCommand implements Callable<Integer> {
                 + files.certificate()
                 + " and its key for a console at "
                 + String.join(", ", consoleHosts));
+      }
+      if (authority.copies() != null) {
+        screen.line("kept copies of the replaced files in " + authority.copies());
       }
       screen.line(
           "Give each node ca.pem and its own certificate and key. Store ca.key separately: it can issue a"

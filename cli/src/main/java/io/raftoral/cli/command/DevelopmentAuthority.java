@@ -43,6 +43,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A certificate authority in a directory, which holds {@code ca.pem}, {@code ca.key} and the issued
@@ -62,6 +63,7 @@ final class DevelopmentAuthority {
   private final Path directory;
   private final X509CertificateHolder certificate;
   private final PrivateKey key;
+  private @Nullable Path copies;
 
   private DevelopmentAuthority(Path directory, X509CertificateHolder certificate, PrivateKey key) {
     this.directory = directory;
@@ -184,7 +186,8 @@ final class DevelopmentAuthority {
   }
 
   /**
-   * Replaces older files of the same name. The certificate does not outlive the authority's own.
+   * Replaces older files of the same name, and keeps {@linkplain #copies copies}. The certificate
+   * does not outlive the authority's own.
    */
   private TlsFiles issue(
       String file,
@@ -246,8 +249,32 @@ final class DevelopmentAuthority {
 
   private void write(String name, PrivateKey privateKey, X509CertificateHolder issued)
       throws IOException {
+    keepCopy(directory.resolve(name + ".key"));
+    keepCopy(directory.resolve(name + ".pem"));
     write(name + ".key", new PemObject(PRIVATE_KEY, privateKey.getEncoded()), "rw-------");
     write(name + ".pem", new PemObject(CERTIFICATE, issued.getEncoded()), "rw-r--r--");
+  }
+
+  /** Returns the directory with copies of the files that were replaced, or null if none was. */
+  @Nullable Path copies() {
+    return copies;
+  }
+
+  private void keepCopy(Path file) throws IOException {
+    if (Files.exists(file)) {
+      if (copies == null) {
+        // Only the owner can enter a temporary directory.
+        copies =
+            Files.createTempDirectory(
+                Files.createDirectories(directory.resolve("replaced")),
+                Times.seconds(Instant.now()).replace(":", "") + "-");
+      }
+      Path copy = copies.resolve(file.getFileName());
+      // One command may issue a name twice, such as a client that is called "console".
+      if (!Files.exists(copy)) {
+        Files.copy(file, copy);
+      }
+    }
   }
 
   /**

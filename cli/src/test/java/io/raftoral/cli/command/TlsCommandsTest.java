@@ -127,6 +127,27 @@ class TlsCommandsTest {
   }
 
   @Test
+  void replacedCertificatesAndKeysAreKept() throws Exception {
+    Path out = temporary.resolve("shop");
+    assertThat(CommandResult.of("certs", "--out", out.toString(), "--cluster", "shop").out())
+        .doesNotContain("replaced");
+    String key = Files.readString(out.resolve("client.key"));
+    String certificate = Files.readString(out.resolve("client.pem"));
+
+    String printed = CommandResult.of("certs", "--out", out.toString(), "--nodes", "n4").out();
+
+    try (Stream<Path> directories = Files.list(out.resolve("replaced"))) {
+      Path copies = directories.findFirst().orElseThrow();
+      assertThat(printed).contains(copies.toString());
+      assertThat(copies.resolve("client.key")).hasContent(key);
+      assertThat(copies.resolve("client.pem")).hasContent(certificate);
+      assertThat(Files.getPosixFilePermissions(copies.resolve("client.key")))
+          .isEqualTo(Files.getPosixFilePermissions(out.resolve("client.key")));
+    }
+    assertThat(Files.readString(out.resolve("client.key"))).isNotEqualTo(key);
+  }
+
+  @Test
   void aNodeDoesNotStartWithAnotherNodesCertificate() throws Exception {
     Files.copy(certs.resolve("n2.pem"), temporary.resolve("n1.pem"));
     Files.copy(certs.resolve("n2.key"), temporary.resolve("n1.key"));
