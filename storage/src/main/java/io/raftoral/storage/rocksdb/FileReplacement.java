@@ -1,5 +1,6 @@
 package io.raftoral.storage.rocksdb;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.table.RawBatch;
@@ -13,6 +14,7 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileWriter;
+import org.slf4j.Logger;
 
 /**
  * Streams a range's new content to SST files next to the store, which RocksDB then ingests
@@ -21,6 +23,8 @@ import org.rocksdb.SstFileWriter;
 final class FileReplacement implements StateStore.Replacement {
   /** A file is finished after this many bytes of keys and values. */
   static final long FILE_BYTES = 64L << 20;
+
+  private static final Logger LOG = QueuedLog.of(FileReplacement.class);
 
   private final RocksTable rocks;
   private final TableStateStore store;
@@ -33,6 +37,11 @@ final class FileReplacement implements StateStore.Replacement {
   private long fileBytes;
   private byte @Nullable [] lastKey;
   private boolean closed;
+
+  /**
+   * Whether the commit marker may exist. Only a finished installation may then remove the files.
+   */
+  private boolean committed;
 
   FileReplacement(
       RocksTable rocks, TableStateStore store, Path state, String name, byte[] from, byte[] to) {
@@ -97,6 +106,7 @@ final class FileReplacement implements StateStore.Replacement {
     finishFile();
     try {
       verify(range.files());
+      committed = true;
       range.commit();
       return range;
     } catch (RocksDBException e) {
@@ -148,5 +158,13 @@ final class FileReplacement implements StateStore.Replacement {
     }
     options.close();
     environment.close();
+    if (!committed) {
+      try {
+        range.delete();
+      } catch (IOException e) {
+        LOG.warn(
+            "Could not remove the abandoned snapshot in {}; the next start removes it", range, e);
+      }
+    }
   }
 }

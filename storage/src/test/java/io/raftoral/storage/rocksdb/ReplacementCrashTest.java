@@ -94,6 +94,20 @@ class ReplacementCrashTest {
   }
 
   @Test
+  void anAbandonedReplacementIsRemovedAtOnceUnlessItIsCommitted() {
+    RocksStateStore store = open();
+    stageReplacement(store).close();
+    assertThat(incoming()).doesNotExist();
+    assertHolds(store, "old", KEYS);
+
+    try (FileReplacement committed = stageReplacement(store)) {
+      committed.complete();
+    }
+    store.abandon();
+    assertHolds("new", KEYS / 2 + 5);
+  }
+
+  @Test
   void aCrashBeforeTheCommitKeepsTheOldContent() {
     RocksStateStore store = open();
     stageReplacement(store);
