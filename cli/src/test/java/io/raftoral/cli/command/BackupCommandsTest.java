@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.MemoryLedger;
+import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
@@ -24,6 +25,33 @@ class BackupCommandsTest {
         Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data);
     SampleWorkflows.all(new MemoryLedger(), Duration.ZERO).forEach(builder::register);
     return builder;
+  }
+
+  @Test
+  void aNodeThatNeverJoinedHasNothingToBackUp() {
+    Path file = temporary.resolve("b.raftoral");
+    int[] ports = {FreePorts.next(), FreePorts.next()};
+    String own = "127.0.0.1:" + ports[0];
+    try (RaftoralNode node =
+        node(temporary.resolve("alone"))
+            .listen(own)
+            .peers("n1=" + own + ",n2=127.0.0.1:" + ports[1])
+            .start()) {
+      CommandResult backup =
+          CommandResult.of(
+              "backup",
+              "--stale",
+              "--peers",
+              node.address(),
+              "--out",
+              file.toString(),
+              "--timeout",
+              "2s");
+
+      assertThat(backup.exitCode()).as(backup.toString()).isNotZero();
+      assertThat(backup.err()).contains("n1 has no data");
+      assertThat(file).doesNotExist();
+    }
   }
 
   @Test

@@ -97,11 +97,19 @@ final class BackupServer implements AutoCloseable {
       throw e;
     }
     views.put(name, openView);
+    SnapshotMetadata applied = openView.view.metadata();
+    if (applied.index() == 0) {
+      release(name);
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "node "
+              + members.self().name()
+              + " has no data, because it has not caught up with a cluster yet; take the backup from another node");
+    }
     if (closed) {
       release(name);
     }
     scheduleExpiry(name, IDLE_TIMEOUT_MS);
-    SnapshotMetadata applied = openView.view.metadata();
     byte[] header =
         BackupFile.header(
             new Backup(

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.raft.driver.ImageView;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
-import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.wire.Answer;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,7 @@ class BackupServerTest extends RequestServerFixture {
    * read.
    */
   private static SnapshotView largeView() {
-    return new ImageView(SnapshotMetadata.EMPTY, new byte[2 << 20]);
+    return new ImageView(FakeReplica.APPLIED, new byte[2 << 20]);
   }
 
   @Test

@@ -48,8 +48,10 @@ final class FakeReplica implements Replica {
   volatile Supplier<CompletableFuture<@Nullable Void>> onBarrier =
       () -> CompletableFuture.completedFuture(null);
   volatile Supplier<CompletableFuture<NodeStatus>> onStatus = CompletableFuture::new;
-  volatile Supplier<SnapshotView> onOpenView =
-      () -> new ImageView(SnapshotMetadata.EMPTY, new byte[0]);
+  static final SnapshotMetadata APPLIED =
+      new SnapshotMetadata(1, 1, SnapshotMetadata.EMPTY.confState());
+
+  volatile Supplier<SnapshotView> onOpenView = () -> new ImageView(APPLIED, new byte[0]);
   volatile Supplier<StateImage.Digest> onDigest = () -> new StateImage.Digest(1, "d");
 
   /** The update result that this replica returns. */
