@@ -102,10 +102,20 @@ class ServerCloseTest {
                     calls.add("closed");
                   });
       eventually().until(() -> !closer.isAlive() || isWaitingForWorkers("closing"));
+      Thread secondCloser =
+          Thread.ofPlatform()
+              .start(
+                  () -> {
+                    server.close();
+                    calls.add("closed");
+                  });
+      eventually()
+          .until(() -> !secondCloser.isAlive() || secondCloser.getState() == Thread.State.WAITING);
       release.complete(true);
       closer.join();
+      secondCloser.join();
 
-      assertThat(calls).containsExactly(method, "closed");
+      assertThat(calls).containsExactly(method, "closed", "closed");
       assertThat(servers.events).noneMatch(event -> event.contains("failed"));
       assertThat(contents(servers.start("closing"))).isEqualTo(contents(leader));
     }

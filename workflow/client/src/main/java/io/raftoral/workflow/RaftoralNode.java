@@ -18,19 +18,19 @@ public interface RaftoralNode extends AutoCloseable {
   NodeStatus status();
 
   /**
-   * Returns the node's health. It takes constant time and computes no counts or digests, so it is suitable for frequent
-   * polling. It also works after the node is closed.
+   * Returns the node's health. It takes constant time and computes no counts or digests, so it is
+   * suitable for frequent polling. It also works after the node is closed.
    */
   default NodeHealth health() {
     throw new UnsupportedOperationException("node " + name() + " does not report its health");
   }
 
   /**
-   * Transfers leadership to another node and waits for the transfer to complete. Does nothing if this node is not the
-   * leader.
+   * Transfers leadership to another node and waits for the transfer to complete. Does nothing if
+   * this node is not the leader.
    *
-   * <p>Side effects in flight on this node are interrupted, and the new leader executes the at-least-once ones again.
-   * With {@link Owners#EVERY_NODE}, no side effect is interrupted.
+   * <p>Side effects in flight on this node are interrupted, and the new leader executes the
+   * at-least-once ones again. With {@link Owners#EVERY_NODE}, no side effect is interrupted.
    *
    * @throws RefusedException with code {@code UNAVAILABLE} if no other node took over
    */
@@ -39,12 +39,12 @@ public interface RaftoralNode extends AutoCloseable {
   }
 
   /**
-   * Waits for at-most-once side effects in flight on this node to finish, then shuts down like {@link #close()}.
-   * Interrupting them would leave their outcome unknown. While draining, the node serves requests and starts only
-   * at-least-once side effects.
+   * Waits for at-most-once side effects in flight on this node to finish, then shuts down like
+   * {@link #close()}. Interrupting them would leave their outcome unknown. While draining, the node
+   * serves requests and starts only at-least-once side effects.
    *
-   * <p>With {@link Owners#EVERY_NODE}, the node starts no side effects, waits for both kinds, and hands off each
-   * workflow once its side effect has finished.
+   * <p>With {@link Owners#EVERY_NODE}, the node starts no side effects, waits for both kinds, and
+   * hands off each workflow once its side effect has finished.
    *
    * @param drain the maximum time to wait
    */
@@ -53,15 +53,16 @@ public interface RaftoralNode extends AutoCloseable {
   }
 
   /**
-   * Shuts down gracefully: transfers leadership if possible, persists the state, and releases the port and data
-   * directory.
+   * Shuts down gracefully: transfers leadership if possible, persists the state, and releases the
+   * port and data directory. If another thread is already closing the node, this method waits for
+   * it, unless the caller is one of the node's own threads, as in a listener or a side effect.
    */
   @Override
   void close();
 
   /**
-   * Simulates a process crash, for tests and demos. The node stops sending and writing, resets its connections and
-   * abandons its threads. The data directory can be reopened immediately.
+   * Simulates a process crash, for tests and demos. The node stops sending and writing, resets its
+   * connections and abandons its threads. The data directory can be reopened immediately.
    */
   void kill();
 }

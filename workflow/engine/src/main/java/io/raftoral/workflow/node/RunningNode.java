@@ -34,6 +34,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -63,6 +64,10 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   /** A driver loop that has not responded for this long is considered hung. */
   private static final long UNRESPONSIVE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** What follows the node's name in the names of its threads that run application code. */
+  private static final String OWN_THREAD_SUFFIX =
+      "/.*|-(listener|(queries|requests|payloads)-\\d+|export-reads|store-check|erase)";
+
   private final NodeSettings settings;
   private final ListenerThread listener;
   private final NodeComponents components;
@@ -70,6 +75,11 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   private final ConsoleProvider.@Nullable Console console;
   private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
   private volatile boolean failureReported;
+
+  /** Completed when the port and the data directory are released. */
+  private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+
+  private volatile @Nullable Thread stoppingThread;
 
   /** The commit index that the driver loop last reported. */
   private volatile long commitIndex;
@@ -332,9 +342,29 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   @Override
   public void close() {
     State before = state.getAndSet(State.STOPPED);
-    if (before == State.STOPPED) {
-      return;
+    if (before != State.STOPPED) {
+      runStop(() -> shutDown(before));
+    } else if (!isOwnThread(Thread.currentThread())) {
+      stopped.join();
     }
+  }
+
+  private void runStop(Runnable stop) {
+    stoppingThread = Thread.currentThread();
+    try {
+      stop.run();
+    } finally {
+      stopped.complete(true);
+    }
+  }
+
+  /** Whether the shutdown may be waiting for a thread that runs application code. */
+  private boolean isOwnThread(Thread thread) {
+    return thread.equals(stoppingThread)
+        || thread.getName().matches("(?s)" + Pattern.quote(name()) + "(" + OWN_THREAD_SUFFIX + ")");
+  }
+
+  private void shutDown(State before) {
     if (before == State.RUNNING) {
       await(
           components.engine.requests().tasks()::tryRecordAll,
@@ -375,10 +405,13 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     if (state.getAndSet(State.STOPPED) == State.STOPPED) {
       return;
     }
-    components.killAll();
-    closeConsole();
-    listener.kill();
-    components.server.stop("node " + name() + " was killed");
+    runStop(
+        () -> {
+          components.killAll();
+          closeConsole();
+          listener.kill();
+          components.server.stop("node " + name() + " was killed");
+        });
   }
 
   private void closeConsole() {

@@ -3,6 +3,7 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.AesGcm;
@@ -64,6 +65,48 @@ class NodeLifecycleTest {
       assertThat(node.status().active()).isTrue();
       assertThat(node.status().leader()).isEqualTo("n1");
     }
+  }
+
+  @Test
+  void aSecondCloseWaitsForTheFirstExceptOnTheNodesOwnThreads() throws InterruptedException {
+    CompletableFuture<RaftoralNode> closing = new CompletableFuture<>();
+    CompletableFuture<Boolean> listenerHasClosed = new CompletableFuture<>();
+    CompletableFuture<Boolean> release = new CompletableFuture<>();
+    NodeListener holdsUpTheShutdown =
+        new NodeListener() {
+          @Override
+          public void activated(String node, long term) {
+            closing.join().close();
+            listenerHasClosed.complete(true);
+            release.join();
+          }
+        };
+    RaftoralNode node = singleNode().listener(holdsUpTheShutdown).start();
+    assertThat(node.client().start(TWICE, "a", 1).result()).isEqualTo(2);
+    Thread first = Thread.ofPlatform().start(node::close);
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(node.client()::clusterStatus)
+                    .isInstanceOf(NodeStoppedException.class));
+    closing.complete(node);
+    listenerHasClosed.join();
+
+    CompletableFuture<Boolean> returnedAfterRelease = new CompletableFuture<>();
+    Thread second =
+        Thread.ofPlatform()
+            .name("n1-shutdown")
+            .start(
+                () -> {
+                  node.close();
+                  returnedAfterRelease.complete(release.isDone());
+                });
+    await().until(() -> !second.isAlive() || second.getState() == Thread.State.WAITING);
+    release.complete(true);
+
+    assertThat(returnedAfterRelease.join()).isTrue();
+    singleNode().start().close();
+    first.join();
   }
 
   @Test
