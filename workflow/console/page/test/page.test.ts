@@ -737,8 +737,11 @@ task(
     assert.match(double.changes.at(-1)!, /"from":"2026-12-01T05:00:00.000Z"/, 'the form has the time zone of the reader');
     await page.getByRole('button', { name: 'Edit…' }).click();
     await page.getByLabel('Cron expression (minute').fill('30 7 * * *');
+    await page.getByLabel('End', { exact: true }).fill('2030-12-01T06:00');
+    await page.getByRole('region', { name: 'Next due times' }).getByRole('listitem').first().waitFor();
     await page.getByRole('button', { name: 'Save', exact: true }).click();
     await sees(page, 'The schedule was updated');
+    assert.match(double.changes.at(-1)!, /"endAt":"2030-12-01T05:00:00.000Z"/);
     assert.match(double.changes.at(-1)!, /^PUT .*"input":{"region":"north"}.*"runTimeoutMs":7200000.*"queue":{"name":"reports","priority":5}.*"cron":"30 7 \* \* \*"/);
   },
   '#/schedule/nightly-report',

@@ -77,8 +77,9 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
         setTimes('times' in plan ? plan.times : []);
         setChecked({ body, warning: ('times' in plan && plan.warning) || '' });
       }}
-      onDone={() => {
-        announce(known.done);
+      onDone={answer => {
+        // The dry run's warning has been confirmed. Anything more means that runs were skipped.
+        announce((answer.warning ?? '') === checked.warning ? known.done : 'Warning: ' + answer.warning);
         onClose();
         if (change === 'delete') {
           go(address(['schedules']));
@@ -120,6 +121,21 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
+function DueTimes({ times }: { times: string[] }): JSX.Element {
+  return (
+    <section aria-label="Next due times">
+      <p class="muted">{times.length === 0 ? 'This schedule has no future due times.' : 'Next due times:'}</p>
+      <ol class="plain times">
+        {times.map(at => (
+          <li key={at}>
+            <Time at={at} withDistance />
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
 /**
  * Creates or edits a schedule.
  *
@@ -135,6 +151,9 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
   const [cron, setCron] = useState(schedule?.cron ?? '0 6 * * *');
   const [zone, setZone] = useState(schedule?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone);
   const [minutes, setMinutes] = useState(String((schedule?.everyMs ?? HOUR_MS) / MINUTE_MS));
+  const [startAt, setStartAt] = useState(schedule?.startAt ?? '');
+  const [endAt, setEndAt] = useState(schedule?.endAt ?? '');
+  const [planned, setPlanned] = useState<{ body: string; upcoming: string[] } | null>(null);
   const [overlap, setOverlap] = useState<Overlap>(schedule?.overlap ?? 'SKIP');
   /** Keep the schedule's input unless the workflow type changes. */
   const given = (name: string): string | undefined => (schedule?.type === name ? schedule.input?.text : undefined);
@@ -148,6 +167,8 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
     type: JSON.stringify(type),
     input: input.json ?? undefined,
     overlap: JSON.stringify(overlap),
+    startAt: startAt === '' ? undefined : JSON.stringify(startAt),
+    endAt: endAt === '' ? undefined : JSON.stringify(endAt),
     // Preserve the options that the form does not show.
     catchUpMs: schedule === undefined ? undefined : String(schedule.catchUpMs),
     runTimeoutMs: schedule?.runTimeoutMs?.toString(),
@@ -177,6 +198,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
           key,
         })
       }
+      onPlan={plan => setPlanned({ body, upcoming: plan.upcoming ?? [] })}
       onDone={() => {
         announce(schedule === undefined ? 'The schedule was created' : 'The schedule was updated');
         onClose();
@@ -219,7 +241,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
           {byCron ? (
             <>
               <label class="field">
-                Cron expression (minute, hour, day of month, month, day of week)
+                Cron expression (minute, hour, day of month, month, day of week; six fields begin with the second)
                 <input type="text" value={cron} spellcheck={false} onInput={event => setCron(event.currentTarget.value)} />
               </label>
               <label class="field">
@@ -233,6 +255,13 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
               <input type="text" inputMode="decimal" value={minutes} onInput={event => setMinutes(event.currentTarget.value)} />
             </label>
           )}
+          <label class="field">
+            Start (optional{!byCron && '; the interval counts from it'}) <TimeInput label="Start" at={startAt} onChange={setStartAt} />
+          </label>
+          <label class="field">
+            End (optional) <TimeInput label="End" at={endAt} onChange={setEndAt} />
+          </label>
+          {planned?.body === body && <DueTimes times={planned.upcoming} />}
         </div>
       </fieldset>
       <label class="field">

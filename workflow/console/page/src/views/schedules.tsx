@@ -19,6 +19,10 @@ export function timing(schedule: Schedule): string {
   return schedule.cron !== undefined ? schedule.cron + ' ' + (schedule.zone ?? 'UTC') : 'every ' + duration(schedule.everyMs ?? 0);
 }
 
+function hasEnded(schedule: Pick<Schedule, 'nextAt' | 'endAt'>): boolean {
+  return schedule.nextAt === null && schedule.endAt !== undefined;
+}
+
 /** Returns a number that changes when any run starts or ends. */
 function useStarts(): number {
   return useTopic('statistics')?.total ?? 0;
@@ -89,7 +93,7 @@ export function Schedules(): JSX.Element {
                       <Text value={schedule.schedule} max={100} />
                     </a>
                   </td>
-                  <td>{schedule.paused ? <span class="warn-text">paused</span> : <Time at={schedule.nextAt} withDistance />}</td>
+                  <td>{schedule.paused ? <span class="warn-text">paused</span> : hasEnded(schedule) ? 'ended' : <Time at={schedule.nextAt} withDistance />}</td>
                   <td>
                     <Text value={timing(schedule)} max={80} />
                   </td>
@@ -231,6 +235,16 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
           </a>
         </span>
         <span>{timing(schedule)}</span>
+        {schedule.startAt !== undefined && (
+          <span>
+            from <Time at={schedule.startAt} />
+          </span>
+        )}
+        {schedule.endAt !== undefined && (
+          <span>
+            until <Time at={schedule.endAt} />
+          </span>
+        )}
         {schedule.runTimeoutMs !== undefined && <span>run timeout {duration(schedule.runTimeoutMs)}</span>}
         {schedule.queue !== undefined && <ScheduleQueue name={schedule.queue.name} skipped={schedule.skipped} />}
         <span>
@@ -244,7 +258,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
         <section>
           <h2>Upcoming runs</h2>
           {schedule.upcoming.length === 0 ? (
-            <p class="muted">{schedule.paused ? 'None while the schedule is paused.' : 'No upcoming runs.'}</p>
+            <p class="muted">{schedule.paused ? 'None while the schedule is paused.' : hasEnded(schedule) ? 'The schedule has ended.' : 'No upcoming runs.'}</p>
           ) : (
             <ol class="plain times">
               {schedule.upcoming.map(at => (

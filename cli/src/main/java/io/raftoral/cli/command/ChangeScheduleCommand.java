@@ -78,7 +78,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
     @Override
     String change(Schedules schedules, String id) {
-      ((ProtocolSchedules) schedules).trigger(id, requestId.value());
+      warning = ((ProtocolSchedules) schedules).trigger(id, requestId.value());
       return "is triggered";
     }
   }
@@ -117,8 +117,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         throw new UsageException(
             "--from must be before --to, but " + first + " is not before " + end);
       }
-      warning = schedules.backfillWarning(id, first).orElse("");
-      schedules.backfill(id, first, end);
+      warning = ((ProtocolSchedules) schedules).backfillWithWarning(id, first, end);
       Instant now = Instant.now();
       return "is backfilling from "
           + Times.seconds(first)

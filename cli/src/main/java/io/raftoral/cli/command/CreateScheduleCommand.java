@@ -3,11 +3,16 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -19,6 +24,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The {@code schedule create} command. */
 @Command(
@@ -30,6 +37,7 @@ import picocli.CommandLine.TypeConversionException;
     mixinStandardHelpOptions = true)
 final class CreateScheduleCommand implements Callable<Integer> {
   private static final String DEFAULT_ZONE = "UTC";
+  private static final int SHOWN_TIMES = 3;
 
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
@@ -55,7 +63,8 @@ final class CreateScheduleCommand implements Callable<Integer> {
       paramLabel = "EXPR",
       description = {
         "Cron expression: minute, hour, day of month, month and day of week, or a macro such as @daily.",
-        "\"30 6 * * MON-FRI\" is 06:30 on weekdays."
+        "\"30 6 * * MON-FRI\" is 06:30 on weekdays, L is the last day of the month, and MON#1 its first Monday.",
+        "Six fields begin with the second, as in Spring and Quartz."
       })
   private @Nullable String cron;
 
@@ -70,8 +79,21 @@ final class CreateScheduleCommand implements Callable<Integer> {
       names = "--every",
       paramLabel = "TIME",
       description =
-          "Fixed interval, at least 1s. 1h is every hour on the hour, 24h is midnight UTC.")
+          "Fixed interval, at least 1s, counted from --start. Without that, 1h is every hour on the hour, and 24h is midnight UTC.")
   private @Nullable Duration every;
+
+  @Option(
+      names = "--start",
+      paramLabel = "TIME",
+      description =
+          "No occurrences before this time, for example 2027-01-04T09:00:00+01:00, or now (default: none).")
+  private @Nullable String start;
+
+  @Option(
+      names = "--end",
+      paramLabel = "TIME",
+      description = "No occurrences from this time on, in the same format (default: none).")
+  private @Nullable String end;
 
   @Option(
       names = "--overlap",
@@ -146,30 +168,70 @@ final class CreateScheduleCommand implements Callable<Integer> {
     ScheduleTiming timing = timing();
     String json = Json.argument("--input", input);
     String previousDescription = "";
+    ScheduleOptions options =
+        new ScheduleOptions(overlap, catchUp, headers, queue.entry())
+            .withRunTimeout(runTimeout)
+            .withStart(time("--start", start))
+            .withEnd(time("--end", end));
+    List<Instant> upcoming = List.of();
+    String next;
     try (RaftoralClient cluster = client.connect()) {
-      ScheduleOptions options =
-          new ScheduleOptions(overlap, catchUp, headers, queue.entry()).withRunTimeout(runTimeout);
       if (replace) {
         previousDescription = describeExisting(cluster.schedules());
         revision.of(cluster.schedules()).put(id, timing, type, json, options);
       } else {
         revision.of(cluster.schedules()).create(id, timing, type, json, options);
       }
+      try {
+        ScheduleDescription saved = cluster.schedules().describe(id);
+        upcoming = saved.upcoming(SHOWN_TIMES);
+        next =
+            upcoming.isEmpty()
+                ? ScheduleRows.next(saved)
+                : upcoming.stream().map(Times::seconds).collect(Collectors.joining(", "));
+      } catch (RaftoralException unreadable) {
+        // The schedule is saved, so the command has succeeded.
+        next = "unknown, because " + unreadable.getMessage();
+      }
     }
-    screen.line(
-        client.json()
-            ? Json.text(
-                Json.object()
-                    .put("schedule", id)
-                    .put("type", type)
-                    .put(replace ? "accepted" : "created", true))
-            : id
-                + (replace ? " is saved: " : " is created: ")
-                + type
-                + (json.equals("null") ? " without input, " : ", ")
-                + ScheduleRows.timing(timing)
-                + previousDescription);
+    if (client.json()) {
+      ObjectNode result =
+          Json.object()
+              .put("schedule", id)
+              .put("type", type)
+              .put(replace ? "accepted" : "created", true);
+      ArrayNode times = result.putArray("upcoming");
+      upcoming.forEach(time -> times.add(time.toString()));
+      screen.line(Json.text(result));
+    } else {
+      screen.line(
+          id
+              + (replace ? " is saved: " : " is created: ")
+              + type
+              + (json.equals("null") ? " without input, " : ", ")
+              + ScheduleRows.timing(timing, options)
+              + previousDescription);
+      screen.line("next: " + next);
+    }
     return ExitCode.OK;
+  }
+
+  /** Unlike other options, these take no duration: those mean a time in the past. */
+  private static @Nullable Instant time(String option, @Nullable String text) {
+    if (text == null) {
+      return null;
+    }
+    try {
+      return text.equals("now")
+          ? Instant.now().truncatedTo(ChronoUnit.SECONDS)
+          : Instant.parse(text);
+    } catch (DateTimeParseException malformed) {
+      throw new UsageException(
+          option
+              + ": \""
+              + text
+              + "\" is not a valid time; use for example 2027-01-04T09:00:00+01:00, or now");
+    }
   }
 
   /**
@@ -184,7 +246,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
     return "; previously: "
         + existing.type()
         + ", "
-        + ScheduleRows.timing(existing.timing())
+        + ScheduleRows.timing(existing.timing(), existing.options())
         + ", with input "
         + existing.input();
   }
@@ -198,7 +260,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
     }
     if (zone != null) {
       throw new UsageException(
-          "--zone requires --cron: --every intervals are aligned to midnight UTC");
+          "--zone requires --cron: --every intervals are aligned to --start, or to midnight UTC");
     }
     return ScheduleTiming.every(every);
   }

@@ -108,7 +108,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     if (!schedule.options().headers().isEmpty()) {
       details.add("headers", RunRows.headers(schedule.options().headers()));
     }
-    details.add("when", ScheduleRows.timing(schedule.timing()));
+    details.add("when", ScheduleRows.timing(schedule.timing(), schedule.options()));
     details.add("overlap", ScheduleRows.overlap(schedule.options().overlap()));
     details.add("catch-up", Durations.text(schedule.options().catchUp()));
     if (schedule.options().runTimeout() != null) {

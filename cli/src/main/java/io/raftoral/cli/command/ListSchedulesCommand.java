@@ -69,7 +69,7 @@ final class ListSchedulesCommand implements Callable<Integer> {
           List.of(
               Cell.of(schedule.id()),
               Cell.of(schedule.type()),
-              Cell.of(ScheduleRows.timing(schedule.timing())),
+              Cell.of(ScheduleRows.timing(schedule.timing(), schedule.options())),
               Cell.of(ScheduleRows.next(schedule)),
               Cell.of(ScheduleRows.lastEnd(schedule)),
               Cell.of(schedule.started()),

@@ -2,9 +2,11 @@ package io.raftoral.cli.command;
 
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.ScheduleDescription;
+import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.ScheduledRun;
 import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.wire.ScheduleWindow;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -24,6 +26,12 @@ final class ScheduleRows {
     }
     if (schedule.options().runTimeout() != null) {
       json.put("runTimeoutMs", schedule.options().runTimeout().toMillis());
+    }
+    if (schedule.options().start() != null) {
+      json.put("startAt", text(schedule.options().start()));
+    }
+    if (schedule.options().end() != null) {
+      json.put("endAt", text(schedule.options().end()));
     }
     warnings.forEach(json.putArray("warnings")::add);
     ArrayNode ended = json.putArray("ended");
@@ -57,10 +65,11 @@ final class ScheduleRows {
     return schedule.ended().isEmpty() ? "" : RunRows.status(schedule.ended().getFirst().status());
   }
 
-  static String timing(ScheduleTiming timing) {
+  static String timing(ScheduleTiming timing, ScheduleOptions options) {
+    String window = ScheduleWindow.of(options).suffix();
     return switch (timing) {
-      case ScheduleTiming.Cron cron -> cron.toString();
-      case ScheduleTiming.Every every -> "every " + Durations.text(every.period());
+      case ScheduleTiming.Cron cron -> cron + window;
+      case ScheduleTiming.Every every -> "every " + Durations.text(every.period()) + window;
     };
   }
 
@@ -68,7 +77,8 @@ final class ScheduleRows {
     if (schedule.paused()) {
       return "paused";
     }
-    return schedule.next() == null ? "never" : Times.seconds(schedule.next());
+    String none = schedule.options().end() == null ? "never" : "ended";
+    return schedule.next() == null ? none : Times.seconds(schedule.next());
   }
 
   static String overlap(OverlapPolicy policy) {

@@ -7,6 +7,7 @@ import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.MemoryLedger;
 import io.raftoral.examples.service.ServiceCall;
 import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
@@ -62,7 +63,8 @@ class ScheduleCommandsTest {
       "--catch-up",
       "90m"
     };
-    assertThat(run(create)).isEqualTo("report is created: counter, 0 6 1 1 * Europe/Paris\n");
+    assertThat(run(create))
+        .startsWith("report is created: counter, 0 6 1 1 * Europe/Paris\nnext: ");
     assertThat(run(create)).as("creation is idempotent").startsWith("report is created");
 
     assertThat(run("schedule", "describe", "report", "--times", "3").lines())
@@ -87,6 +89,72 @@ class ScheduleCommandsTest {
     assertThat(run("workflow", "result", "report@2021-01-01T05:00:00Z")).contains("2");
     assertThat(run("schedule", "describe", "report"))
         .contains("last run  report@2021-01-01T05:00:00Z, completed\n");
+  }
+
+  @Test
+  void aScheduleWithAStartAndAnEndShowsItsDueTimesWhenItIsCreated() {
+    String[] create = {
+      "schedule", "create", "limited", "--replace", "--type", "counter", "--input", INPUT
+    };
+
+    assertThat(
+            run(
+                with(
+                    create,
+                    "--cron",
+                    "0 0 10 ? * MON#1",
+                    "--start",
+                    "2100-01-01T00:00:00+01:00",
+                    "--end",
+                    "2100-03-01T00:00:00Z")))
+        .endsWith(
+            " UTC from 2099-12-31T23:00:00Z until 2100-03-01T00:00:00Z\nnext: 2100-01-04T10:00:00Z, 2100-02-01T10:00:00Z\n");
+    assertThat(json("schedule", "describe", "limited").path("endAt").stringValue())
+        .isEqualTo("2100-03-01T00:00:00Z");
+    assertThat(
+            json(with(create, "--every", "7d", "--start", "2100-01-04T09:00:00Z"))
+                .at("/upcoming/1")
+                .stringValue())
+        .isEqualTo("2100-01-11T09:00:00Z");
+    assertThat(run(with(create, "--every", "7d", "--end", "2020-01-01T00:00:00Z")))
+        .endsWith("next: ended\n");
+    assertFails(ExitCode.USAGE, "not a valid time", with(create, "--every", "1m", "--end", "5h"));
+  }
+
+  @Test
+  void aBackfillAndATriggerWarnOfTheTimesThatTheQueueRejects() {
+    node.client().queues().put("small", QueueLimits.NONE.withWaiting(10));
+    node.client().queues().pause("small");
+    run(
+        "schedule",
+        "create",
+        "queued",
+        "--type",
+        "counter",
+        "--input",
+        INPUT,
+        "--every",
+        "1d",
+        "--end",
+        "2020-01-31T00:00:00Z",
+        "--overlap",
+        "allow",
+        "--queue",
+        "small");
+
+    assertThat(
+            CommandResult.of(
+                    "schedule",
+                    "backfill",
+                    "queued",
+                    "--from",
+                    "2020-01-01T00:00:00Z",
+                    "--peers",
+                    node.address())
+                .err())
+        .contains("skipped 20 due times from 2020-01-11T00:00:00Z to 2020-01-30T00:00:00Z");
+    assertThat(CommandResult.of("schedule", "trigger", "queued", "--peers", node.address()).err())
+        .contains("skipped 1 due time at");
   }
 
   @Test
@@ -234,7 +302,7 @@ class ScheduleCommandsTest {
   @Test
   void aMissingInputIsPointedOut() {
     assertThat(run("schedule", "create", "yearly", "--type", "counter", "--cron", "@yearly"))
-        .isEqualTo("yearly is created: counter without input, @yearly UTC\n");
+        .startsWith("yearly is created: counter without input, @yearly UTC\n");
   }
 
   @Test

@@ -224,6 +224,13 @@ interface WorkflowsPage {
         36,
         ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.BUFFER_ONE));
     schedules.backfill("report", monday, friday);
+    Instant start = Instant.parse("2027-01-04T09:00:00Z");
+    schedules.put(
+        "trial",
+        ScheduleTiming.every(Duration.ofDays(7)),
+        Report::run,
+        input,
+        ScheduleOptions.DEFAULT.withStart(start).withEnd(start.plus(Duration.ofDays(28))));
   }
 
   default void list(RaftoralClient client) {

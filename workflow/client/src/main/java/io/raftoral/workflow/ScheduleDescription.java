@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param type the workflow type of the runs that it starts
  * @param input the input of each run, as JSON; empty in a list of schedules
- * @param next the next due time; null if the schedule is paused or has none
+ * @param next the next due time; null if the schedule is paused or has ended
  * @param last the due time of the most recently started run; null if there is none
  * @param lastWorkflowId that run's workflow ID; empty if there is none
  * @param started the number of runs started
@@ -88,7 +88,7 @@ public record ScheduleDescription(
     Instant time = next;
     while (time != null && times.size() < max) {
       times.add(time);
-      time = timing.next(time);
+      time = timing.next(time, options);
     }
     return times;
   }

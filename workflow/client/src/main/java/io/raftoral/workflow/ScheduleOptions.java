@@ -1,6 +1,8 @@
 package io.raftoral.workflow;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.AbstractMap;
 import java.util.Map;
 import java.util.Objects;
@@ -9,7 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Options that determine how a schedule handles overlapping runs and missed times.
+ * Options that determine when a schedule starts and ends, and how it handles overlapping runs and
+ * missed times.
  *
  * @param overlap what to do at a due time if the previous run is still open
  * @param catchUp the catch-up window: how late a run may start if no majority of nodes was
@@ -29,6 +32,8 @@ public record ScheduleOptions(
   public static final ScheduleOptions DEFAULT =
       new ScheduleOptions(OverlapPolicy.SKIP, Duration.ofHours(1));
 
+  private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
+
   /**
    * Validates that {@code catchUp} is at least one second and that the headers are within their
    * limits.
@@ -38,7 +43,7 @@ public record ScheduleOptions(
       throw new ConfigurationException(
           "a schedule's catch-up window must be at least 1 second, but is " + catchUp);
     }
-    headers = headers instanceof HeadersWithTimeout ? headers : Headers.checked(headers);
+    headers = headers instanceof HeadersWithExtras ? headers : Headers.checked(headers);
   }
 
   /** Creates options without a queue. */
@@ -75,7 +80,7 @@ public record ScheduleOptions(
 
   /** Returns a copy with all headers replaced by the given ones. */
   public ScheduleOptions withHeaders(Map<String, String> changed) {
-    return new ScheduleOptions(overlap, catchUp, changed, queue).withRunTimeout(runTimeout());
+    return new ScheduleOptions(overlap, catchUp, changed, queue).with(extras());
   }
 
   /**
@@ -91,22 +96,73 @@ public record ScheduleOptions(
       throw new ConfigurationException(
           "a schedule's run timeout must be at least 1 ms, but is " + changed);
     }
-    return new ScheduleOptions(
-        overlap,
-        catchUp,
-        changed == null ? headers() : new HeadersWithTimeout(headers(), changed),
-        queue);
+    return with(new Extras(changed, start(), end()));
   }
 
   /** Returns the {@linkplain #withRunTimeout timeout} of each run, or null if there is none. */
   public @Nullable Duration runTimeout() {
-    return headers instanceof HeadersWithTimeout both ? both.runTimeout : null;
+    return extras().runTimeout;
+  }
+
+  /**
+   * Returns a copy that has no due times before the given time. An {@linkplain ScheduleTiming.Every
+   * interval} counts from it. If a new start has passed by no more than the catch-up window, as
+   * {@code Instant.now()} has, the due times since then still start runs. The schedule is refused
+   * while a cluster member runs a release before 0.9.0.
+   *
+   * @param changed the start, inclusive and truncated to milliseconds, or null for none
+   * @throws ConfigurationException unless it is in the years 1970 to 9999
+   */
+  public ScheduleOptions withStart(@Nullable Instant changed) {
+    return with(new Extras(runTimeout(), checked("start", changed), end()));
+  }
+
+  /** Returns the schedule's {@linkplain #withStart start}, or null if there is none. */
+  public @Nullable Instant start() {
+    return extras().start;
+  }
+
+  /**
+   * Returns a copy that has no due times from the given time on. A schedule that has ended remains
+   * until it is deleted, and can still be saved. The schedule is refused while a cluster member
+   * runs a release before 0.9.0.
+   *
+   * @param changed the end, exclusive and truncated to milliseconds, or null for none
+   * @throws ConfigurationException unless it is in the years 1970 to 9999
+   */
+  public ScheduleOptions withEnd(@Nullable Instant changed) {
+    return with(new Extras(runTimeout(), start(), checked("end", changed)));
+  }
+
+  /** Returns the schedule's {@linkplain #withEnd end}, or null if there is none. */
+  public @Nullable Instant end() {
+    return extras().end;
+  }
+
+  private static @Nullable Instant checked(String name, @Nullable Instant time) {
+    if (time != null && (time.isBefore(Instant.EPOCH) || !time.isBefore(YEAR_10000))) {
+      throw new ConfigurationException(
+          "a schedule's " + name + " must be in the years 1970 to 9999, but is " + time);
+    }
+    return time == null ? null : time.truncatedTo(ChronoUnit.MILLIS);
+  }
+
+  private Extras extras() {
+    return headers instanceof HeadersWithExtras both ? both.extras : Extras.NONE;
+  }
+
+  private ScheduleOptions with(Extras changed) {
+    return new ScheduleOptions(
+        overlap,
+        catchUp,
+        changed.equals(Extras.NONE) ? headers() : new HeadersWithExtras(headers(), changed),
+        queue);
   }
 
   /** Returns the headers of each run. */
   @Override
   public Map<String, String> headers() {
-    return headers instanceof HeadersWithTimeout both ? both.headers : headers;
+    return headers instanceof HeadersWithExtras both ? both.headers : headers;
   }
 
   /**
@@ -131,6 +187,8 @@ public record ScheduleOptions(
     String more = headers.isEmpty() ? "" : ", headers=" + headers;
     more += queue == null ? "" : ", queue=" + queue;
     more += runTimeout() == null ? "" : ", runTimeout=" + runTimeout();
+    more += start() == null ? "" : ", start=" + start();
+    more += end() == null ? "" : ", end=" + end();
     return "ScheduleOptions[overlap=" + overlap + ", catchUp=" + catchUp + more + "]";
   }
 
@@ -141,22 +199,27 @@ public record ScheduleOptions(
         && catchUp.equals(that.catchUp)
         && headers.equals(that.headers)
         && Objects.equals(queue, that.queue)
-        && Objects.equals(runTimeout(), that.runTimeout());
+        && extras().equals(that.extras());
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(overlap, catchUp, headers, queue, runTimeout());
+    return Objects.hash(overlap, catchUp, headers, queue, runTimeout(), start(), end());
   }
 
-  /** Stores the run timeout. Another record component would break applications' record patterns. */
-  private static final class HeadersWithTimeout extends AbstractMap<String, String> {
-    private final Map<String, String> headers;
-    private final Duration runTimeout;
+  private record Extras(
+      @Nullable Duration runTimeout, @Nullable Instant start, @Nullable Instant end) {
+    static final Extras NONE = new Extras(null, null, null);
+  }
 
-    HeadersWithTimeout(Map<String, String> headers, Duration runTimeout) {
+  /** Stores further options. Another record component would break applications' record patterns. */
+  private static final class HeadersWithExtras extends AbstractMap<String, String> {
+    private final Map<String, String> headers;
+    private final Extras extras;
+
+    HeadersWithExtras(Map<String, String> headers, Extras extras) {
       this.headers = headers;
-      this.runTimeout = runTimeout;
+      this.extras = extras;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.workflow.base.CronExpression;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,19 +12,36 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ScheduleTiming {
 
   /**
-   * A timing defined by a five-field cron expression (minute, hour, day of month, month, day of
-   * week) in a time zone.
+   * A timing defined by a cron expression in a time zone. It has five fields (minute, hour, day of
+   * month, month, day of week), or six that begin with the second.
+   *
+   * <p>The day fields also accept {@code ?} (any day), {@code L} (the last day), {@code L-2},
+   * {@code 15W} (the nearest weekday), {@code LW}, {@code MON#1} (the first Monday) and {@code
+   * FRIL} (the last Friday). If five fields restrict both days, either may match. Six fields may
+   * restrict only one, and need the days of the week by name.
    *
    * <p>A daily schedule still runs once a day across daylight saving changes: all skipped times
    * produce a single run at the end of the gap, and repeated times count once. Expressions with
    * {@code *} or a step in the minute or hour field do not make up for skipped times. Those with
    * {@code *} in the hour field run in every elapsed hour.
    *
-   * @param expression the cron expression, such as {@code 30 6 * * MON-FRI}. At the end of a range,
-   *     write Sunday as 7: {@code SAT-7}
+   * @param expression the cron expression, such as {@code 30 6 * * MON-FRI}
    * @param zone a time zone ID that the leader's JVM knows, such as {@code Europe/Paris}
    */
   record Cron(String expression, String zone) implements ScheduleTiming {
+    private CronExpression parse() {
+      try {
+        return CronExpression.parse(expression);
+      } catch (IllegalArgumentException malformed) {
+        throw new RefusedException(
+            RefusedException.Code.BAD_REQUEST,
+            "\""
+                + expression
+                + "\" is not a valid cron expression ([second,] minute, hour, day of month, month, day of week): "
+                + malformed.getMessage());
+      }
+    }
+
     private ZoneId knownZone() {
       try {
         return ZoneId.of(zone);
@@ -45,7 +63,8 @@ public sealed interface ScheduleTiming {
   }
 
   /**
-   * A fixed interval aligned to the Unix epoch (UTC), so an hourly schedule is due on the hour.
+   * A fixed interval that counts from the schedule's {@linkplain ScheduleOptions#withStart start}.
+   * Without one it counts from the Unix epoch (UTC), so an hourly schedule is due on the hour.
    *
    * @param period the interval, at least one second
    */
@@ -75,17 +94,35 @@ public sealed interface ScheduleTiming {
    *     invalid
    */
   default @Nullable Instant next(Instant after) {
-    return switch (this) {
-      case Every every -> {
-        long periodMs = every.period().toMillis();
-        yield Instant.ofEpochMilli(
-            Math.floorDiv(after.toEpochMilli(), periodMs) * periodMs + periodMs);
-      }
-      case Cron cron -> {
-        ZonedDateTime next = CronExpression.of(cron).next(after.atZone(cron.knownZone()));
-        yield next == null ? null : next.toInstant();
-      }
-    };
+    return next(after, ScheduleOptions.DEFAULT);
+  }
+
+  /**
+   * Returns the first due time after the given instant, for a schedule with the {@linkplain
+   * ScheduleOptions#withStart start} and {@linkplain ScheduleOptions#withEnd end} of the given
+   * options. Otherwise like {@link #next(Instant)}.
+   */
+  default @Nullable Instant next(Instant after, ScheduleOptions options) {
+    Instant start = options.start();
+    Instant end = options.end();
+    Instant from = start != null && after.isBefore(start) ? start.minusMillis(1) : after;
+    Instant next =
+        switch (this) {
+          case Every every -> {
+            long periodMs = every.period().toMillis();
+            long originMs = start == null ? 0 : start.toEpochMilli();
+            long lastMs =
+                from.toEpochMilli() - Math.floorMod(from.toEpochMilli() - originMs, periodMs);
+            yield lastMs > Long.MAX_VALUE - periodMs
+                ? null
+                : Instant.ofEpochMilli(lastMs + periodMs);
+          }
+          case Cron cron -> {
+            ZonedDateTime match = cron.parse().next(from.atZone(cron.knownZone()));
+            yield match == null ? null : match.toInstant();
+          }
+        };
+    return next == null || end == null || next.isBefore(end) ? next : null;
   }
 
   /** Returns a timing defined by a cron expression in the given time zone; see {@link Cron}. */
@@ -93,9 +130,7 @@ public sealed interface ScheduleTiming {
     return new Cron(expression, zone.getId());
   }
 
-  /**
-   * Returns a timing with a fixed interval of at least one second, aligned to the Unix epoch (UTC).
-   */
+  /** Returns a timing with a fixed interval of at least one second; see {@link Every}. */
   static ScheduleTiming every(Duration period) {
     return new Every(period);
   }

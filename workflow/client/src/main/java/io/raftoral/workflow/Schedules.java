@@ -145,8 +145,8 @@ public interface Schedules {
 
   /**
    * Creates a schedule or updates the existing one with this ID. An identical schedule is left
-   * unchanged, so a service can call this at every startup and change the timing in a later
-   * release.
+   * unchanged, so a service can call this at every startup, even after the schedule's end, and
+   * change the timing in a later release.
    *
    * <p>An updated schedule keeps its paused state and its counters. A time that is already due, or
    * is waiting for the previous run, still starts a run, with the new input. Open runs are not
@@ -315,6 +315,8 @@ public interface Schedules {
    * Starts a run for each due time in a range that does not have one yet. The runs are concurrent
    * if the schedule allows overlap, and sequential otherwise. A run that has been deleted is
    * started again, with new idempotency keys; see {@link #backfillWarning}, which this method logs.
+   * It also logs the times that the schedule's queue has rejected, which {@link #warnings} reports
+   * too.
    *
    * @param from the start of the range, inclusive
    * @param to the end of the range, exclusive. A range that begins in the past ends now at the
@@ -351,8 +353,9 @@ public interface Schedules {
 
   /**
    * Returns the current warnings by schedule ID, each with its remedy. A schedule warns if it has
-   * missed due times beyond its catch-up window, or if its previous run or its queue has held it up
-   * for an hour. Schedules without warnings are omitted.
+   * missed due times beyond its catch-up window, if it has dropped a backfilled, triggered or
+   * buffered time, or if its previous run or its queue has held it up for an hour. Schedules
+   * without warnings are omitted.
    */
   default Map<String, List<String>> warnings() {
     return Map.of();

@@ -17,17 +17,18 @@ import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.client.ProtocolSchedules;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /** The routes for schedules. */
 final class ScheduleRoutes {
+  private static final int DEFAULT_UPCOMING = 5;
   private static final int MAX_UPCOMING = 100;
 
   /** The maximum number of runs in a backfill. */
@@ -50,7 +51,7 @@ final class ScheduleRoutes {
         change("", "delete", (call, id) -> schedules(call).delete(id)).withMethod("DELETE"),
         change("/pause", "pause", (call, id) -> schedules(call).pause(id)),
         change("/resume", "resume", (call, id) -> schedules(call).resume(id)),
-        change("/trigger", "trigger", this::trigger),
+        Route.post("/schedules/{schedule}/trigger", this::trigger).with("revision"),
         Route.post("/schedules/{schedule}/backfill", this::backfill).with("revision"));
   }
 
@@ -68,13 +69,21 @@ final class ScheduleRoutes {
         .with("revision");
   }
 
-  private void trigger(Call call, String id) {
-    Schedules schedules = schedules(call);
-    if (schedules instanceof ProtocolSchedules cluster) {
-      cluster.trigger(id, call.idempotencyKey());
-    } else {
-      schedules.trigger(id);
+  private record Triggered(
+      boolean done, String command, @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning) {}
+
+  private HttpAnswer trigger(Call call) {
+    String id = call.path("schedule");
+    String warning = "";
+    if (!call.dryRun()) {
+      if (schedules(call) instanceof ProtocolSchedules cluster) {
+        warning = cluster.trigger(id, call.idempotencyKey());
+      } else {
+        schedules(call).trigger(id);
+      }
     }
+    return Json.ok(
+        new Triggered(!call.dryRun(), shell("schedule trigger", call).about(id), warning));
   }
 
   /** Returns the schedule API, conditional on the caller's expected revision if there is one. */
@@ -91,7 +100,7 @@ final class ScheduleRoutes {
   }
 
   private HttpAnswer list(Call call) {
-    int upcoming = call.number("upcoming", 0, MAX_UPCOMING, 5);
+    int upcoming = call.number("upcoming", 0, MAX_UPCOMING, DEFAULT_UPCOMING);
     Map<String, List<String>> warnings = client.schedules().warnings();
     return Json.ok(
         new ScheduleView.All(
@@ -105,7 +114,7 @@ final class ScheduleRoutes {
         ScheduleView.of(
             client.schedules().describe(call.path("schedule")),
             client.schedules().warnings(),
-            call.number("upcoming", 0, MAX_UPCOMING, 5),
+            call.number("upcoming", 0, MAX_UPCOMING, DEFAULT_UPCOMING),
             Values.of(call)));
   }
 
@@ -115,11 +124,16 @@ final class ScheduleRoutes {
       @Nullable String cron,
       @Nullable String zone,
       @Nullable Long everyMs,
+      @Nullable Instant startAt,
+      @Nullable Instant endAt,
       @Nullable OverlapPolicy overlap,
       @Nullable Long catchUpMs,
       @Nullable Long runTimeoutMs,
       @Nullable Map<String, String> headers,
       @Nullable QueueBody queue) {}
+
+  /** The response to a dry run of {@link Create}. */
+  private record Planned(boolean done, String command, List<Instant> upcoming) {}
 
   private HttpAnswer create(Call call) {
     String id = call.path("schedule");
@@ -140,7 +154,14 @@ final class ScheduleRoutes {
       timing = ScheduleTiming.every(Duration.ofMillis(Objects.requireNonNull(request.everyMs())));
       shell.option("every", request.everyMs() + "ms");
     }
-    ScheduleOptions options = ScheduleOptions.DEFAULT;
+    ScheduleOptions options =
+        ScheduleOptions.DEFAULT.withStart(request.startAt()).withEnd(request.endAt());
+    if (request.startAt() != null) {
+      shell.option("start", request.startAt().toString());
+    }
+    if (request.endAt() != null) {
+      shell.option("end", request.endAt().toString());
+    }
     if (request.overlap() != null) {
       options = options.withOverlap(request.overlap());
       shell.option("overlap", request.overlap().name().toLowerCase(Locale.ROOT).replace('_', '-'));
@@ -162,13 +183,24 @@ final class ScheduleRoutes {
     }
     if (call.flag("replace")) {
       shell.flag("replace");
-      if (!call.dryRun()) {
-        schedules(call).put(id, timing, request.type(), input, options);
-      }
-    } else if (!call.dryRun()) {
+    }
+    if (call.dryRun()) {
+      List<Instant> upcoming =
+          times(timing, options, Instant.now()).limit(DEFAULT_UPCOMING).toList();
+      return Json.ok(new Planned(false, shell.about(id), upcoming));
+    }
+    if (call.flag("replace")) {
+      schedules(call).put(id, timing, request.type(), input, options);
+    } else {
       schedules(call).create(id, timing, request.type(), input, options);
     }
-    return Json.ok(new DoneView(!call.dryRun(), shell.about(id)));
+    return Json.ok(new DoneView(true, shell.about(id)));
+  }
+
+  private static Stream<Instant> times(
+      ScheduleTiming timing, ScheduleOptions options, Instant after) {
+    return Stream.iterate(
+        timing.next(after, options), Objects::nonNull, time -> timing.next(time, options));
   }
 
   private record Range(@Nullable Instant from, @Nullable Instant before) {}
@@ -186,10 +218,14 @@ final class ScheduleRoutes {
       throw ProblemException.badRequest("the body needs \"from\" and \"before\"");
     }
     List<Instant> times =
-        times(client.schedules().describe(id).timing(), range.from(), range.before());
+        backfillTimes(client.schedules().describe(id), range.from(), range.before());
     String warning = client.schedules().backfillWarning(id, range.from()).orElse("");
     if (!call.dryRun()) {
-      schedules(call).backfill(id, range.from(), range.before());
+      if (schedules(call) instanceof ProtocolSchedules cluster) {
+        warning = cluster.backfillWithWarning(id, range.from(), range.before());
+      } else {
+        schedules(call).backfill(id, range.from(), range.before());
+      }
     }
     String command =
         shell("schedule backfill", call)
@@ -199,17 +235,17 @@ final class ScheduleRoutes {
     return Json.ok(new Backfilled(!call.dryRun(), command, times, warning));
   }
 
-  private static List<Instant> times(ScheduleTiming timing, Instant from, Instant before) {
-    List<Instant> times = new ArrayList<>();
-    Instant next = timing.next(from.minusMillis(1));
+  private static List<Instant> backfillTimes(
+      ScheduleDescription schedule, Instant from, Instant before) {
     Instant now = Instant.now();
-    while (next != null && next.isBefore(before) && (from.isAfter(now) || !next.isAfter(now))) {
-      if (times.size() == MAX_BACKFILL) {
-        throw ProblemException.badRequest(
-            "there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");
-      }
-      times.add(next);
-      next = timing.next(next);
+    List<Instant> times =
+        times(schedule.timing(), schedule.options(), from.minusMillis(1))
+            .takeWhile(time -> time.isBefore(before) && (from.isAfter(now) || !time.isAfter(now)))
+            .limit(MAX_BACKFILL + 1)
+            .toList();
+    if (times.size() > MAX_BACKFILL) {
+      throw ProblemException.badRequest(
+          "there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");
     }
     return times;
   }
@@ -221,6 +257,8 @@ final class ScheduleRoutes {
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String cron,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String zone,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long everyMs,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Instant startAt,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Instant endAt,
       OverlapPolicy overlap,
       long catchUpMs,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long runTimeoutMs,
@@ -263,6 +301,8 @@ final class ScheduleRoutes {
           schedule.timing() instanceof ScheduleTiming.Every every
               ? every.period().toMillis()
               : null,
+          schedule.options().start(),
+          schedule.options().end(),
           schedule.options().overlap(),
           schedule.options().catchUp().toMillis(),
           runTimeout == null ? null : runTimeout.toMillis(),

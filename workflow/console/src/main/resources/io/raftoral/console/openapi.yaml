@@ -1979,6 +1979,8 @@ components:
         answer: {description: "The result of an update-with-start"}
         command: {type: string, description: "The equivalent `raftoral` command, for a POSIX shell"}
         keyWarning: {type: string, description: "For `retry-step`: which ancestor has continued after the failure, and may repeat the step with a new operation key"}
+        upcoming: {type: array, items: {type: string, format: date-time}, description: "For the dry run of a schedule: up to five future due times"}
+        warning: {type: string, description: "For a schedule's trigger: why it started no run"}
 
     Answered:
       type: object
@@ -2151,9 +2153,11 @@ components:
       properties:
         type: {type: string}
         input: {description: "Any JSON"}
-        cron: {type: string, description: "Five fields: minute, hour, day of month, month, day of week"}
+        cron: {type: string, description: "Five fields (minute, hour, day of month, month, day of week), or six that begin with the second. The day fields accept `?`, `L`, `W` and `#`"}
         zone: {type: string, default: UTC}
         everyMs: {type: integer, format: int64, minimum: 1000}
+        startAt: {type: string, format: date-time, description: "There are no due times before this time, and `everyMs` counts from it"}
+        endAt: {type: string, format: date-time, description: "There are no due times from this time on"}
         overlap: {$ref: "#/components/schemas/Overlap"}
         catchUpMs: {type: integer, format: int64, minimum: 1000, default: 3600000}
         runTimeoutMs: {type: integer, format: int64, minimum: 1, description: "The timeout of each run"}
@@ -2175,10 +2179,12 @@ components:
         cron: {type: string}
         zone: {type: string}
         everyMs: {type: integer, format: int64}
+        startAt: {type: string, format: date-time, description: "The start, inclusive, if any"}
+        endAt: {type: string, format: date-time, description: "The end, exclusive, if any"}
         overlap: {$ref: "#/components/schemas/Overlap"}
         catchUpMs: {type: integer, format: int64}
         runTimeoutMs: {type: integer, format: int64, description: "The timeout of each run, if any"}
-        warnings: {type: array, items: {type: string}, description: "Missed due times or a stall, with the remedy, if any"}
+        warnings: {type: array, items: {type: string}, description: "Missed or dropped due times, or a stall, with the remedy, if any"}
         headers: {type: object, additionalProperties: {type: string}, description: "Headers for each started run, if any"}
         queue: {$ref: "#/components/schemas/QueueEntry"}
         createdAt: {type: string, format: date-time}
@@ -2273,4 +2279,4 @@ components:
         done: {type: boolean}
         command: {type: string}
         times: {type: array, items: {type: string, format: date-time}, description: "Due times in the range; those that already have a run start none"}
-        warning: {type: string, description: "Present if runs in the range may have expired, and so would be executed again"}
+        warning: {type: string, description: "Present if runs in the range may have expired, and so would be executed again, or if the schedule's queue has rejected runs"}

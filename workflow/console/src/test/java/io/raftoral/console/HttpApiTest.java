@@ -844,6 +844,50 @@ class HttpApiTest {
   }
 
   @Test
+  void aScheduleHasAStartAnEndAndAPreviewOfItsDueTimes() {
+    String path = "/schedules/s-" + UUID.randomUUID();
+    String body =
+        """
+        {"type": "purchase", "input": {"item": "x", "cents": 1}, "cron": "0 0 18 L * ?", "zone": "Europe/Paris",
+         "startAt": "2100-02-01T00:00:00Z", "endAt": "2100-04-01T00:00:00+02:00"}""";
+
+    JsonNode planned = console.send("PUT", path + "?dryRun=true", body).json();
+    assertThat(planned.get("upcoming").valueStream().map(JsonNode::asString))
+        .containsExactly("2100-02-28T17:00:00Z", "2100-03-31T16:00:00Z");
+    assertThat(planned.get("command").asString()).contains("--end=2100-03-31T22:00:00Z");
+    assertThat(console.send("PUT", path + "?dryRun=true", body.replace("?", "1")).status())
+        .isEqualTo(400);
+
+    assertThat(console.send("PUT", path, body).status()).isEqualTo(200);
+    JsonNode saved = console.get(path).json();
+    assertThat(saved.get("startAt").asString()).isEqualTo("2100-02-01T00:00:00Z");
+    assertThat(saved.get("upcoming")).isEqualTo(planned.get("upcoming"));
+    String range = "{\"from\": \"2099-01-01T00:00:00Z\", \"before\": \"2101-01-01T00:00:00Z\"}";
+    assertThat(console.post(path + "/backfill?dryRun=true", range).json().get("times"))
+        .isEqualTo(planned.get("upcoming"));
+  }
+
+  @Test
+  void aBackfillAndATriggerWarnOfTheTimesThatTheQueueRejects() {
+    assertThat(console.send("PUT", "/queues/closed", "{}").status()).isEqualTo(200);
+    console.post("/queues/closed/drain", null);
+    String path = "/schedules/s-" + UUID.randomUUID();
+    console.send(
+        "PUT",
+        path,
+        """
+        {"type": "purchase", "input": {"item": "x", "cents": 1}, "cron": "@yearly", "queue": {"name": "closed", "key": "k", "deduplicationKey": "d"}}""");
+    String range = "{\"from\": \"2020-01-01T00:00:00Z\", \"before\": \"2023-01-01T00:00:00Z\"}";
+
+    assertThat(console.post(path + "/backfill", range).json().get("warning").asString())
+        .contains("skipped 3 due times");
+    assertThat(console.post(path + "/trigger", null).json().get("warning").asString())
+        .contains("skipped 1 due time");
+    assertThat(console.get(path).json().at("/warnings/0").asString())
+        .contains("skipped 4 due times");
+  }
+
+  @Test
   void schedulesAreCreatedShownAndChanged() {
     String id = "s-" + UUID.randomUUID();
     String body =

@@ -160,6 +160,8 @@ public final class ClientCodec {
                   .setDivergence(WireCodec.encode(diverged.divergence()))
                   .setRequestId(diverged.requestId()));
       case Request.Announce announce -> out.setAnnounce(ClusterCodec.encode(announce));
+      case Request.CreateSchedule create when create.schedule().window().isLimited() ->
+          out.setCreateScheduleWithWindow(ClusterCodec.encode(create));
       case Request.CreateSchedule create when create.schedule().runTimeoutMs() != 0 ->
           out.setCreateScheduleWithTimeout(ClusterCodec.encode(create));
       case Request.CreateSchedule create -> out.setCreateSchedule(ClusterCodec.encode(create));
@@ -176,7 +178,10 @@ public final class ClientCodec {
       case Request.AskQueues ask ->
           out.setAskQueues(ClientProto.AskQueues.newBuilder().setName(ask.name()));
       case Request.AskSchedules ask ->
-          out.setAskSchedules(ClientProto.AskSchedules.newBuilder().setId(ask.id()));
+          out.setAskSchedules(
+              ClientProto.AskSchedules.newBuilder()
+                  .setId(ask.id())
+                  .setKnowsExtendedCron(!ask.isFromOldClient()));
       case Request.AwaitUpdate await ->
           out.setAwaitUpdate(
               ClientProto.AwaitUpdate.newBuilder()
@@ -404,6 +409,7 @@ public final class ClientCodec {
           case ANNOUNCE -> ClusterCodec.decode(in.getAnnounce());
           case CREATE_SCHEDULE_WITH_TIMEOUT ->
               ClusterCodec.decode(in.getCreateScheduleWithTimeout());
+          case CREATE_SCHEDULE_WITH_WINDOW -> ClusterCodec.decode(in.getCreateScheduleWithWindow());
           case CREATE_SCHEDULE -> ClusterCodec.decode(in.getCreateSchedule());
           case CHANGE_SCHEDULE -> ClusterCodec.decode(in.getChangeSchedule());
           case PUT_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getPutQueue()));
@@ -414,7 +420,9 @@ public final class ClientCodec {
                   in.getAskInbox().getWorkflowId(), in.getAskInbox().getAfterSequence());
           case CHANGE_RECOVERY -> WireCodec.decode(in.getChangeRecovery());
           case ASK_QUEUES -> new Request.AskQueues(in.getAskQueues().getName());
-          case ASK_SCHEDULES -> new Request.AskSchedules(in.getAskSchedules().getId());
+          case ASK_SCHEDULES ->
+              new Request.AskSchedules(
+                  in.getAskSchedules().getId(), !in.getAskSchedules().getKnowsExtendedCron());
           case AWAIT_UPDATE ->
               new Request.AwaitUpdate(
                   in.getAwaitUpdate().getWorkflowId(), in.getAwaitUpdate().getRequestId());

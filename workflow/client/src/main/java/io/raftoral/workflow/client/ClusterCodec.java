@@ -124,13 +124,18 @@ final class ClusterCodec {
         .setRequestId(create.requestId())
         .setReplace(create.replace())
         .setSeen(create.seen())
+        .setKnowsStartAndEnd(!create.isFromOldClient())
         .build();
   }
 
   static Request.CreateSchedule decode(WorkflowProto.CreateSchedule in)
       throws InvalidProtocolBufferException {
     return new Request.CreateSchedule(
-        schedule(in.getSchedule()), in.getRequestId(), in.getReplace(), in.getSeen());
+        schedule(in.getSchedule()),
+        in.getRequestId(),
+        in.getReplace(),
+        in.getSeen(),
+        !in.getKnowsStartAndEnd());
   }
 
   static ClientProto.ChangeSchedule encode(ChangeSchedule change) {

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.client;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
@@ -13,6 +14,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule.Kind;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.ScheduleSkips;
+import io.raftoral.workflow.wire.ScheduleWindow;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,10 +26,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Schedules} over the client protocol. */
 public final class ProtocolSchedules implements Schedules {
+  /** The cluster moves a trigger's time by about this much at most, to give its run a new ID. */
+  private static final long MAX_TRIGGER_SHIFT_MS = 1_000;
+
   private final Function<Request, Answer> sender;
   private final Payloads payloads;
 
@@ -107,6 +114,7 @@ public final class ProtocolSchedules implements Schedules {
                 0,
                 Schedule.Progress.NONE)
             .withQueue(options.queue())
+            .withWindow(ScheduleWindow.of(options))
             .withRunTimeoutMs(
                 TimeUnit.MILLISECONDS.convert(
                     Objects.requireNonNullElse(options.runTimeout(), Duration.ZERO)));
@@ -127,9 +135,37 @@ public final class ProtocolSchedules implements Schedules {
 
   @Override
   public void backfill(String id, Instant from, Instant to) {
-    Optional<String> warning = backfillWarning(id, from);
+    log(backfillWithWarning(id, from, to));
+  }
+
+  /** Backfills a schedule, and returns the warning for the caller, or an empty string. */
+  public String backfillWithWarning(String id, Instant from, Instant to) {
+    Optional<String> expired = backfillWarning(id, from);
     change(id, Kind.BACKFILL, from.toEpochMilli(), to.toEpochMilli());
-    warning.ifPresent(QueuedLog.of(Schedules.class)::warn);
+    return Stream.of(expired, droppedWarning(id, from.toEpochMilli(), to.toEpochMilli()))
+        .flatMap(Optional::stream)
+        .collect(Collectors.joining("; "));
+  }
+
+  /** Reads which times of a committed backfill or trigger the schedule's queue has rejected. */
+  private Optional<String> droppedWarning(String id, long fromMs, long toMs) {
+    try {
+      return ScheduleSkips.droppedWarning(fetch(id).getFirst(), fromMs, toMs)
+          .map(warning -> "schedule \"" + id + "\" " + warning);
+    } catch (RaftoralException unreadable) {
+      // Throwing would make the caller repeat a change that has taken effect.
+      return Optional.of(
+          "could not check whether schedule \""
+              + id
+              + "\" skipped runs: "
+              + unreadable.getMessage());
+    }
+  }
+
+  private static void log(String warning) {
+    if (!warning.isEmpty()) {
+      QueuedLog.of(Schedules.class).warn(warning);
+    }
   }
 
   @Override
@@ -143,23 +179,25 @@ public final class ProtocolSchedules implements Schedules {
             + "\" that were due before "
             + since.truncatedTo(ChronoUnit.SECONDS)
             + " may have expired; a backfill executes them again, with new idempotency keys";
+    ScheduleDescription schedule = toDescription(found.schedules().getFirst());
     return found.retainedSinceMs() == 0
         ? Optional.empty()
-        : Optional.ofNullable(found.schedules().getFirst().timing().next(from.minusMillis(1)))
+        : Optional.ofNullable(schedule.timing().next(from.minusMillis(1), schedule.options()))
             .filter(since::isAfter)
             .map(any -> warning);
   }
 
   @Override
   public void trigger(String id) {
-    trigger(id, ProtocolClient.requestId());
+    log(trigger(id, ProtocolClient.requestId()));
   }
 
-  /** Triggers a schedule once per request ID. */
-  public void trigger(String id, String requestId) {
+  /** Triggers a schedule once per request ID, and returns a warning or an empty string. */
+  public String trigger(String id, String requestId) {
     long nowMs = System.currentTimeMillis();
     sendCommand(
         new Request.ChangeSchedule(id, Kind.TRIGGER, nowMs, nowMs, requestId, expectedRevision));
+    return droppedWarning(id, nowMs, nowMs + MAX_TRIGGER_SHIFT_MS).orElse("");
   }
 
   @Override
@@ -215,7 +253,9 @@ public final class ProtocolSchedules implements Schedules {
                 schedule.headers(),
                 schedule.queue())
             .withRunTimeout(
-                schedule.runTimeoutMs() > 0 ? Duration.ofMillis(schedule.runTimeoutMs()) : null),
+                schedule.runTimeoutMs() > 0 ? Duration.ofMillis(schedule.runTimeoutMs()) : null)
+            .withStart(schedule.window().start())
+            .withEnd(schedule.window().end()),
         Instant.ofEpochMilli(schedule.createdMs()),
         progress.paused(),
         time(progress.nextMs()),

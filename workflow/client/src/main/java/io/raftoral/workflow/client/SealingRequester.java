@@ -90,23 +90,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   }
 
   private static Request withInput(Request.CreateSchedule create, byte[] input) {
-    Schedule schedule = create.schedule();
     return new Request.CreateSchedule(
-        new Schedule(
-                schedule.id(),
-                schedule.type(),
-                input,
-                schedule.timing(),
-                schedule.overlap(),
-                schedule.catchUpMs(),
-                schedule.headers(),
-                schedule.createdMs(),
-                schedule.progress())
-            .withQueue(schedule.queue())
-            .withRunTimeoutMs(schedule.runTimeoutMs()),
-        create.requestId(),
-        create.replace(),
-        create.seen());
+        create.schedule().withInput(input), create.requestId(), create.replace(), create.seen());
   }
 
   private Answer sealAndAsk(Request request, Deadline deadline) {
@@ -288,20 +273,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
 
   private Schedule shown(Schedule schedule) {
     return Envelopes.isSealed(schedule.input())
-        ? new Schedule(
-            schedule.id(),
-            schedule.type(),
-            ProtocolClient.bytes(envelopes.show(Payloads.text(schedule.input()))),
-            schedule.timing(),
-            schedule.overlap(),
-            schedule.catchUpMs(),
-            schedule.headers(),
-            schedule.createdMs(),
-            schedule.progress(),
-            schedule.revision(),
-            schedule.queue(),
-            schedule.inputWrites(),
-            schedule.runTimeoutMs())
+        ? schedule.withInput(ProtocolClient.bytes(envelopes.show(Payloads.text(schedule.input()))))
         : schedule;
   }
 

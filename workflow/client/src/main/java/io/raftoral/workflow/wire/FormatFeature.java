@@ -243,6 +243,12 @@ public enum FormatFeature {
 
   /** A completion whose response a restart has dropped accepts another. */
   REOPENED_COMPLETIONS(Format.NINTH),
+
+  /** Schedules may have a start and an end, and cron expressions beyond crontab's syntax. */
+  EXTENDED_TIMINGS(Format.NINTH),
+
+  /** Schedules store the backfilled, triggered and buffered times that they have dropped. */
+  DROPPED_DUE_TIMES(Format.NINTH),
   ;
 
   private final int since;

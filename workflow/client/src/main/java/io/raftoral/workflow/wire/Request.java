@@ -596,9 +596,17 @@ public sealed interface Request {
    *
    * @param replace whether to replace a different schedule with this ID, instead of failing
    * @param seen the expected {@linkplain Schedule#isAs revision}; empty for any
+   * @param isFromOldClient whether the client predates 0.9.0. It cannot see a schedule's start and
+   *     end, so its request keeps them
    */
-  record CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen)
+  record CreateSchedule(
+      Schedule schedule, String requestId, boolean replace, String seen, boolean isFromOldClient)
       implements Command {
+    /** Creates a request of this release. */
+    public CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen) {
+      this(schedule, requestId, replace, seen, false);
+    }
+
     /** Creates a request that does not replace an existing schedule. */
     public CreateSchedule(Schedule schedule, String requestId) {
       this(schedule, requestId, false, "");
@@ -652,8 +660,17 @@ public sealed interface Request {
     }
   }
 
-  /** Reads a schedule, or all schedules if the ID is empty. */
-  record AskSchedules(String id) implements Read {}
+  /**
+   * Reads a schedule, or all schedules if the ID is empty.
+   *
+   * @param isFromOldClient whether the client predates 0.9.0; see {@link Schedule#seenByOldClient}
+   */
+  record AskSchedules(String id, boolean isFromOldClient) implements Read {
+    /** Creates a request of this release. */
+    public AskSchedules(String id) {
+      this(id, false);
+    }
+  }
 
   /**
    * Creates a queue or updates its limits.

@@ -6,6 +6,7 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.base.CronExpression;
 import io.raftoral.workflow.payload.Envelopes;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param inputWrites the latest changes of the input, oldest first; empty in responses, and before
  *     format 6
  * @param runTimeoutMs the timeout of each run; 0 if there is none
+ * @param window its start and end; unlimited before format 9
  */
 public record Schedule(
     String id,
@@ -44,7 +46,8 @@ public record Schedule(
     String revision,
     @Nullable QueueEntry queue,
     List<InputWrite> inputWrites,
-    long runTimeoutMs) {
+    long runTimeoutMs,
+    ScheduleWindow window) {
   /** The placeholder for an absent time. */
   public static final long NEVER = -1;
 
@@ -56,7 +59,7 @@ public record Schedule(
   /** When an input was written, and for which version of the workflow type. */
   public record InputWrite(long timeMs, int version) {}
 
-  /** Creates a schedule without input writes or a run timeout. */
+  /** Creates a schedule without input writes, a run timeout, a start or an end. */
   public Schedule(
       String id,
       String type,
@@ -70,8 +73,20 @@ public record Schedule(
       String revision,
       @Nullable QueueEntry queue) {
     this(
-        id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision, queue,
-        List.of(), 0);
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        List.of(),
+        0,
+        ScheduleWindow.ALWAYS);
   }
 
   /** Creates a schedule without a revision. */
@@ -103,7 +118,8 @@ public record Schedule(
         revision,
         newValue,
         inputWrites,
-        runTimeoutMs);
+        runTimeoutMs,
+        window);
   }
 
   /** Returns a copy with another run timeout; 0 means none. */
@@ -121,7 +137,33 @@ public record Schedule(
         revision,
         queue,
         inputWrites,
+        newValue,
+        window);
+  }
+
+  /** Returns a copy with another start and end. */
+  public Schedule withWindow(ScheduleWindow newValue) {
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        inputWrites,
+        runTimeoutMs,
         newValue);
+  }
+
+  /** Whether releases before 0.9.0 cannot parse this valid schedule's cron expression. */
+  public boolean hasExtendedCron() {
+    return timing instanceof ScheduleTiming.Cron cron
+        && CronExpression.parse(cron.expression()).isExtended();
   }
 
   /** Returns a copy with the last {@link #MAX_INPUT_WRITES} of the given writes. */
@@ -141,7 +183,8 @@ public record Schedule(
         revision,
         queue,
         kept,
-        runTimeoutMs);
+        runTimeoutMs,
+        window);
   }
 
   /**
@@ -405,15 +448,21 @@ public record Schedule(
         "",
         queue,
         inputWrites,
-        runTimeoutMs);
+        runTimeoutMs,
+        window);
   }
 
   /** Returns a copy without the input, which keeps listings small. */
   public Schedule withoutInput() {
+    return withInput(new byte[0]);
+  }
+
+  /** Returns a copy with another input, and without input writes. */
+  public Schedule withInput(byte[] newValue) {
     return new Schedule(
         id,
         type,
-        new byte[0],
+        newValue,
         timing,
         overlap,
         catchUpMs,
@@ -423,11 +472,25 @@ public record Schedule(
         revision,
         queue,
         List.of(),
-        runTimeoutMs);
+        runTimeoutMs,
+        window);
   }
 
   /** Returns a copy with its revision, for responses. */
   public Schedule seen() {
+    return withRevision(settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns());
+  }
+
+  /**
+   * Returns a response for a client before 0.9.0. Such a client parses the cron expression to list
+   * the times after the next one, so its console could not list any schedule if it received the
+   * next due time of an extended expression.
+   */
+  public Schedule seenByOldClient() {
+    return hasExtendedCron() ? with(progress.due(NEVER)).withRevision(seen().revision) : seen();
+  }
+
+  private Schedule withRevision(String newValue) {
     return new Schedule(
         id,
         type,
@@ -438,10 +501,11 @@ public record Schedule(
         headers,
         createdMs,
         progress,
-        settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns(),
+        newValue,
         queue,
         List.of(),
-        runTimeoutMs);
+        runTimeoutMs,
+        window);
   }
 
   /**
@@ -473,7 +537,8 @@ public record Schedule(
                 "",
                 queue,
                 List.of(),
-                runTimeoutMs)
+                runTimeoutMs,
+                window)
             .encode()
             .toByteArray();
     try {
@@ -495,6 +560,7 @@ public record Schedule(
         && type.equals(other.type)
         && Envelopes.compare(input, other.input) == Envelopes.Comparison.SAME
         && timing.equals(other.timing)
+        && window.equals(other.window)
         && overlap == other.overlap
         && catchUpMs == other.catchUpMs
         && runTimeoutMs == other.runTimeoutMs
@@ -539,6 +605,7 @@ public record Schedule(
       case ScheduleTiming.Cron cron -> builder.setCron(cron.expression()).setZone(cron.zone());
       case ScheduleTiming.Every every -> builder.setEveryMs(every.period().toMillis());
     }
+    window.encode(builder);
     inputWrites.forEach(
         write ->
             builder.addInputWrites(
@@ -595,7 +662,8 @@ public record Schedule(
         in.getInputWritesList().stream()
             .map(write -> new InputWrite(write.getTimeMs(), write.getTypeVersion()))
             .toList(),
-        in.getRunTimeoutMs());
+        in.getRunTimeoutMs(),
+        ScheduleWindow.decode(in));
   }
 
   private static ScheduleTiming timing(WorkflowProto.Schedule in) {

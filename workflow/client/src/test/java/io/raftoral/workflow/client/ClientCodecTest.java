@@ -40,6 +40,7 @@ import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.ScheduleWindow;
 import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.charset.StandardCharsets;
@@ -177,7 +178,11 @@ class ClientCodecTest {
         new Request.CreateSchedule(SCHEDULE, "r", true, "3f-1"),
         new ChangeSchedule("s", ChangeSchedule.Kind.BACKFILL, 1, 2, "r", "3f-1"),
         new ChangeSchedule("s", ChangeSchedule.Kind.DELETE, "r"),
+        new Request.CreateSchedule(
+            SCHEDULE.withWindow(new ScheduleWindow(Instant.EPOCH, Instant.ofEpochMilli(7))), "r"),
+        new Request.CreateSchedule(SCHEDULE, "r", true, "", true),
         new Request.AskSchedules(""),
+        new Request.AskSchedules("s", true),
         new Request.PutQueue(
             "q",
             QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1),

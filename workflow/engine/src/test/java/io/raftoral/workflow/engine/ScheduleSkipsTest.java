@@ -2,17 +2,21 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.proto.v1.ClientProto;
+import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.ScheduleSkips;
+import io.raftoral.workflow.wire.ScheduleWindow;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +35,7 @@ class ScheduleSkipsTest {
   private static final long MINUTE = 60_000;
   private static final long HOUR = 60 * MINUTE;
   private static final ScheduleTiming HOURLY = ScheduleTiming.every(Duration.ofHours(1));
+  private static final ScheduleTiming LAST_DAY = ScheduleTiming.cron("0 6 L * *", ZoneId.of("UTC"));
   private static final int STUCK = 1_000_000;
 
   /** Runs for the number of minutes in its input, even if it is cancelled. */
@@ -162,6 +167,61 @@ class ScheduleSkipsTest {
     cluster.advance(3 * HOUR);
     assertThat(status().skippedDueTimes()).isEqualTo(2);
     assertThat(stored().encode().hasSkips()).isFalse();
+  }
+
+  @Test
+  void anOlderFormatRefusesAStartAnEndAndExtendedCronExpressions() {
+    cluster = TestCluster.of(3, JOB.withEdition(1));
+    cluster.elect(1);
+    cluster.settle();
+    Schedule hourly = schedule(HOURLY, OverlapPolicy.SKIP, 1);
+
+    assertThat(
+            List.of(
+                hourly.withWindow(new ScheduleWindow(Instant.EPOCH, null)),
+                hourly.withWindow(new ScheduleWindow(null, Instant.EPOCH)),
+                schedule(LAST_DAY, OverlapPolicy.SKIP, 1)))
+        .allSatisfy(
+            each ->
+                assertThat(put(each).exceptionNow()).hasMessageContaining("needs every member"));
+  }
+
+  @Test
+  void anOldClientListsAnExtendedScheduleAndKeepsItsStartAndEndWhenSavingIt() throws Exception {
+    ScheduleWindow window =
+        new ScheduleWindow(Instant.EPOCH, Instant.parse("2999-01-01T00:00:00Z"));
+    start(schedule(LAST_DAY, OverlapPolicy.SKIP, 1).withWindow(window));
+
+    Request list =
+        decode(
+            ClientProto.Request.newBuilder()
+                .setAskSchedules(ClientProto.AskSchedules.getDefaultInstance()));
+    Schedule seen =
+        ((Answer.Schedules) cluster.engine(1).views().answer((Request.Read) list))
+            .schedules()
+            .getFirst();
+    assertThat(seen.timing()).isEqualTo(LAST_DAY);
+    assertThat(seen.progress().nextMs()).isEqualTo(Schedule.NEVER);
+
+    Schedule edited = schedule(LAST_DAY, OverlapPolicy.ALLOW, 1);
+    Request save =
+        decode(
+            ClientProto.Request.newBuilder()
+                .setCreateSchedule(
+                    WorkflowProto.CreateSchedule.newBuilder()
+                        .setSchedule(edited.encode())
+                        .setRequestId("old")
+                        .setReplace(true)
+                        .setSeen(seen.revision())));
+    assertThat(execute((Request.Command) save)).isCompleted();
+    assertThat(stored().sameAs(edited.withWindow(window))).isTrue();
+
+    assertThat(put(edited)).isCompleted();
+    assertThat(stored().window()).isEqualTo(ScheduleWindow.ALWAYS);
+  }
+
+  private static Request decode(ClientProto.Request.Builder request) throws Exception {
+    return ClientCodec.decodeCall(request.build().toByteArray()).request();
   }
 
   private static Schedule schedule(ScheduleTiming timing, OverlapPolicy overlap, int minutes) {

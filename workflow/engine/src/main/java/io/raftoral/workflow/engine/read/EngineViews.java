@@ -59,6 +59,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -151,7 +152,7 @@ public final class EngineViews {
         yield page == null ? Answer.unknown(history.workflowId()) : page;
       }
       case Request.ListRuns list -> new Answer.Listed(list(list.filter()));
-      case Request.AskSchedules ask -> schedules(ask.id());
+      case Request.AskSchedules ask -> schedules(ask);
       case Request.AskQueues ask -> queues(ask.name());
       case Request.AskInbox ask -> InboxPages.read(reader, ask);
       case Request.AskRecovery ask ->
@@ -184,17 +185,20 @@ public final class EngineViews {
                 + ", or it was deleted: raftoral workflow list --id shows its runs");
   }
 
-  private Answer schedules(String id) {
+  private Answer schedules(Request.AskSchedules ask) {
+    String id = ask.id();
+    UnaryOperator<Schedule> seen =
+        ask.isFromOldClient() ? Schedule::seenByOldClient : Schedule::seen;
     if (id.isEmpty()) {
       return new Answer.Schedules(
-          schedules().stream().map(schedule -> schedule.seen().withoutInput()).toList());
+          schedules().stream().map(seen).map(Schedule::withoutInput).toList());
     }
     Schedule found = schedule(id);
     return found == null
         ? new Answer.Refused(
             Refusal.UNKNOWN_WORKFLOW,
             "no schedule has the id \"" + id + "\": raftoral schedule list shows them")
-        : new Answer.Schedules(List.of(found.seen()), retainedSinceMs(found.type()));
+        : new Answer.Schedules(List.of(seen.apply(found)), retainedSinceMs(found.type()));
   }
 
   /** The time before which finished runs of a type may have expired; 0 if they never do. */

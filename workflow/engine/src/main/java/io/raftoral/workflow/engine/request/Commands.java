@@ -199,7 +199,7 @@ final class Commands {
       case Request.CreateSchedule create -> {
         checkConditionalChangeSupported(create.seen(), create.shown());
         yield createSchedule(
-            create.schedule(), create.requestId(), create.replace(), create.seen());
+            definition(create), create.requestId(), create.replace(), create.seen());
       }
       case Request.ChangeSchedule change -> {
         checkConditionalChangeSupported(change.seen(), change.shown());
@@ -769,6 +769,11 @@ final class Commands {
     }
   }
 
+  private Schedule definition(Request.CreateSchedule create) {
+    Schedule stored = create.isFromOldClient() ? reader.schedule(create.schedule().id()) : null;
+    return stored == null ? create.schedule() : create.schedule().withWindow(stored.window());
+  }
+
   private Command createSchedule(
       Schedule definition, String requestId, boolean replace, String seen) {
     checkName("the id of a schedule", definition.id());
@@ -802,14 +807,10 @@ final class Commands {
                 requireLocalType(definition.type(), version), definition, keptInput, replace)
             : awaitedScheduleInput(
                 types.find(definition.type(), awaitedVersion), definition, keptInput);
-    long nextMs = Timings.next(definition.timing(), nowMs);
-    if (nextMs == Schedule.NEVER) {
-      throw RequestErrors.badRequest(
-          "schedule \""
-              + definition.id()
-              + "\" is never due: no future time matches "
-              + definition.timing());
-    }
+    Timings.requireDueTime(definition, nowMs);
+    Schedule replacedSchedule = replace ? storedSchedule : null;
+    long passedMs = Timings.passedMs(definition, replacedSchedule, nowMs);
+    long nextMs = Timings.next(definition, passedMs);
     Schedule schedule =
         new Schedule(
                 definition.id(),
@@ -821,9 +822,19 @@ final class Commands {
                 headers(definition),
                 nowMs,
                 Schedule.Progress.NONE.due(nextMs).versioned(awaitedVersion))
+            .withWindow(definition.window())
             .withQueue(definition.queue())
             .withRunTimeoutMs(definition.runTimeoutMs())
             .withInputWrites(writes);
+    if (definition.window().isLimited() || definition.hasExtendedCron()) {
+      capabilities.requireFormat(
+          FormatFeature.EXTENDED_TIMINGS.since(),
+          "schedule \""
+              + definition.id()
+              + "\" with the timing "
+              + definition.timing()
+              + definition.window().suffix());
+    }
     if (definition.runTimeoutMs() != 0) {
       capabilities.requireFormat(
           FormatFeature.SCHEDULE_SUPERVISION.since(),
@@ -833,7 +844,6 @@ final class Commands {
       capabilities.requireFormat(
           FormatFeature.QUEUES.since(), "schedule \"" + definition.id() + "\" with a queue");
     }
-    Schedule replacedSchedule = replace ? storedSchedule : null;
     if (replacedSchedule != null && !replacedSchedule.sameAs(schedule)) {
       capabilities.requireFormat(
           FormatFeature.SCHEDULE_CHANGES.since(), "changing schedule \"" + definition.id() + "\"");
@@ -841,17 +851,10 @@ final class Commands {
     if (!replace || !FormatFeature.SCHEDULE_CHANGES.isIn(capabilities.format())) {
       return new Command.CreateSchedule(nowMs, schedule, requestId);
     }
-    // Catch up on the times that became due since the last run, as the schedule would have without
-    // the change.
-    long dueMs = replacedSchedule == null ? Schedule.NEVER : replacedSchedule.progress().nextMs();
-    long passedMs = dueMs == Schedule.NEVER ? nowMs : Math.min(dueMs, nowMs);
     // The version applies to buffered times, which may have been buffered for a different workflow
     // type.
     Schedule.Progress progress =
-        Schedule.Progress.NONE
-            .due(Timings.next(definition.timing(), passedMs))
-            .passed(passedMs)
-            .versioned(version);
+        Schedule.Progress.NONE.due(nextMs).passed(passedMs).versioned(version);
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
   }
 
@@ -987,13 +990,13 @@ final class Commands {
               change,
               nowMs,
               Command.ScheduleAction.RESUME,
-              Timings.next(requireSchedule(change).timing(), nowMs));
+              Timings.next(requireSchedule(change), nowMs));
       case BACKFILL ->
           backfill(
               change,
               nowMs,
               Timings.between(
-                  requireSchedule(change).timing(),
+                  requireSchedule(change),
                   change.fromMs(),
                   backfillEndMs(change, nowMs),
                   MAX_BACKFILL));
@@ -1005,7 +1008,7 @@ final class Commands {
   private long triggerTimeMs(ChangeSchedule trigger) {
     long timeMs = trigger.fromMs();
     return FormatFeature.EXACT_BACKFILLS.isIn(capabilities.format())
-            && Timings.next(requireSchedule(trigger).timing(), timeMs - 1) == timeMs
+            && Timings.next(requireSchedule(trigger), timeMs - 1) == timeMs
         ? timeMs + 1
         : timeMs;
   }

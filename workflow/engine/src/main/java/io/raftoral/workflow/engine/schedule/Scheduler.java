@@ -73,7 +73,7 @@ public final class Scheduler {
   /** What was last logged for each schedule that has warnings. A stall is logged once. */
   private final Map<String, LoggedSkips> skippingSchedules = new ConcurrentHashMap<>();
 
-  private record LoggedSkips(long lastMissedMs, boolean isStalled) {}
+  private record LoggedSkips(long lastMissedMs, long detectedMs, boolean isStalled) {}
 
   private final AtomicLong skippedDueTimes = new AtomicLong();
 
@@ -159,7 +159,9 @@ public final class Scheduler {
     }
     LoggedSkips skips =
         new LoggedSkips(
-            schedule.progress().skips().lastMissedMs(), ScheduleSkips.isStalled(schedule));
+            schedule.progress().skips().lastMissedMs(),
+            schedule.progress().skips().detectedMs(),
+            ScheduleSkips.isStalled(schedule));
     if (!skips.equals(skippingSchedules.put(id, skips))) {
       ScheduleSkips.warnings(schedule).forEach(each -> LOG.warn("schedule {} {}", id, each));
     }
@@ -308,7 +310,7 @@ public final class Scheduler {
     }
     long nextMs;
     try {
-      nextMs = Timings.next(schedule.timing(), passedMs);
+      nextMs = Timings.next(schedule, passedMs);
     } catch (RuntimeException unknownZone) {
       // The error is logged when the schedule is due.
       return false;
@@ -334,11 +336,11 @@ public final class Scheduler {
     long missedMs = nowMs - schedule.catchUpMs() - 1;
     if (!FormatFeature.LAST_DUE_TIME.isIn(capabilities.format())) {
       // Release 0.1.0 counts only the first missed time.
-      long nextMs = Timings.next(schedule.timing(), Math.max(dueMs, missedMs));
+      long nextMs = Timings.next(schedule, Math.max(dueMs, missedMs));
       return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version);
     }
-    Timings.SkippedTimes skippedTimes = Timings.countSkipped(schedule.timing(), dueMs, missedMs);
-    long nextMs = Timings.next(schedule.timing(), skippedTimes.lastMs());
+    Timings.SkippedTimes skippedTimes = Timings.countSkipped(schedule, dueMs, missedMs);
+    long nextMs = Timings.next(schedule, skippedTimes.lastMs());
     return new Command.ScheduleDue(
         nowMs, schedule.id(), dueMs, nextMs, version, skippedTimes.lastMs(), skippedTimes.times());
   }

@@ -3,9 +3,11 @@ package io.raftoral.workflow.engine.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.ScheduleWindow;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -15,6 +17,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,11 +26,32 @@ import org.junit.jupiter.api.Test;
 class TimingsTest {
   private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
 
+  private static Schedule schedule(ScheduleTiming timing) {
+    return new Schedule(
+        "s",
+        "t",
+        new byte[0],
+        timing,
+        OverlapPolicy.SKIP,
+        1_000,
+        Map.of(),
+        0,
+        Schedule.Progress.NONE);
+  }
+
+  private static long nextMs(ScheduleTiming timing, long afterMs) {
+    return Timings.next(schedule(timing), afterMs);
+  }
+
+  private static List<Long> between(ScheduleTiming timing, long fromMs, long toMs, int max) {
+    return Timings.between(schedule(timing), fromMs, toMs, max);
+  }
+
   private static List<String> next(ScheduleTiming timing, String from, int times) {
     List<String> all = new ArrayList<>();
     long last = Instant.parse(from).toEpochMilli();
     for (int i = 0; i < times; i++) {
-      last = Timings.next(timing, last);
+      last = nextMs(timing, last);
       all.add(Instant.ofEpochMilli(last).toString());
     }
     return all;
@@ -39,6 +64,31 @@ class TimingsTest {
     assertThat(next(ScheduleTiming.every(Duration.ofHours(1)), "2026-01-01T11:00:00Z", 1))
         .as("the next fire time is strictly after the given time")
         .containsExactly("2026-01-01T12:00:00Z");
+  }
+
+  @Test
+  void theMissedTimesOfAnIntervalAreThoseBetweenItsStartAndEnd() {
+    Random random = new Random(1);
+    for (int i = 0; i < 1_000; i++) {
+      int period = random.nextInt(1, 9);
+      int start = random.nextInt(30);
+      int end = random.nextInt(60);
+      int after = random.nextInt(30);
+      int to = random.nextInt(60);
+      Schedule schedule =
+          schedule(ScheduleTiming.every(Duration.ofSeconds(period)))
+              .withWindow(
+                  new ScheduleWindow(Instant.ofEpochSecond(start), Instant.ofEpochSecond(end)));
+      int[] missed =
+          IntStream.iterate(start, time -> time < end && time <= to, time -> time + period)
+              .filter(time -> time > after)
+              .toArray();
+
+      assertThat(Timings.countSkipped(schedule, after * 1_000L, to * 1_000L))
+          .isEqualTo(
+              new Timings.SkippedTimes(
+                  missed.length, IntStream.of(missed).max().orElse(after) * 1_000L));
+    }
   }
 
   @Test
@@ -120,7 +170,7 @@ class TimingsTest {
     for (ZoneId zone : zonesByTransition.values()) {
       for (String expression : List.of("0 0 * * *", "30 1 * * *", "15 2 * * *", "59 23 * * *")) {
         ScheduleTiming daily = ScheduleTiming.cron(expression, zone);
-        assertThat(Timings.between(daily, from.toEpochMilli(), to.toEpochMilli(), 1000).size())
+        assertThat(between(daily, from.toEpochMilli(), to.toEpochMilli(), 1000).size())
             .as("%s in %s", expression, zone)
             .isEqualTo(365);
       }
@@ -141,23 +191,20 @@ class TimingsTest {
 
   @Test
   void aScheduleThatNeverFiresIsReported() {
-    assertThat(Timings.next(ScheduleTiming.cron("0 0 31 2 *", BERLIN), 0))
-        .isEqualTo(Schedule.NEVER);
+    assertThat(nextMs(ScheduleTiming.cron("0 0 31 2 *", BERLIN), 0)).isEqualTo(Schedule.NEVER);
   }
 
   @Test
   void invalidTimingsAreRejectedWithTheReason() {
-    assertThatThrownBy(() -> Timings.next(ScheduleTiming.cron("61 * * * *", BERLIN), 0))
+    assertThatThrownBy(() -> nextMs(ScheduleTiming.cron("61 * * * *", BERLIN), 0))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("61");
-    assertThatThrownBy(() -> Timings.next(new ScheduleTiming.Cron("* * * * *", "Mars/Olympus"), 0))
+    assertThatThrownBy(() -> nextMs(new ScheduleTiming.Cron("* * * * *", "Mars/Olympus"), 0))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("Mars/Olympus");
-    assertThatThrownBy(
-            () -> Timings.between(ScheduleTiming.every(Duration.ofSeconds(1)), 0, 10_000, 5))
+    assertThatThrownBy(() -> between(ScheduleTiming.every(Duration.ofSeconds(1)), 0, 10_000, 5))
         .hasMessageContaining("more than 5 due times");
-    assertThatThrownBy(
-            () -> Timings.between(ScheduleTiming.every(Duration.ofHours(1)), 1, 10_000, 5))
+    assertThatThrownBy(() -> between(ScheduleTiming.every(Duration.ofHours(1)), 1, 10_000, 5))
         .hasMessageContaining("no due time");
   }
 }

@@ -120,7 +120,13 @@ final class ScheduleState {
       status = Applied.RequestStatus.TOO_MANY_SCHEDULES;
     } else {
       count++;
-      put(null, definition.with(withLastDueTime(definition.progress(), c.timeMs())));
+      // The first due time after a start may have passed already.
+      long nextMs = definition.progress().nextMs();
+      long passedMs =
+          definition.window().isLimited() && nextMs != Schedule.NEVER
+              ? Math.min(c.timeMs(), nextMs - 1)
+              : c.timeMs();
+      put(null, definition.with(withLastDueTime(definition.progress(), passedMs)));
       status = Applied.RequestStatus.ACCEPTED;
     }
     writer.events.add(new Applied.RequestHandled(definition.id(), c.requestId(), status));
@@ -133,6 +139,7 @@ final class ScheduleState {
     boolean keepsTimes =
         before.paused()
             || existing.timing().equals(definition.timing())
+                && existing.window().equals(definition.window())
                 && existing.type().equals(definition.type());
     if (!keepsTimes) {
       after = after.due(definition.progress().nextMs()).passed(definition.progress().passedMs());
@@ -149,6 +156,7 @@ final class ScheduleState {
                 existing.createdMs(),
                 after)
             .withQueue(definition.queue())
+            .withWindow(definition.window())
             .withRunTimeoutMs(definition.runTimeoutMs())
             .withInputWrites(definition.inputWrites());
     long dueMs = before.nextMs();
@@ -158,7 +166,9 @@ final class ScheduleState {
     // The schedule is due under its old timing. A proposal for that time is now stale, so handle it
     // here.
     boolean missed = writer.clockMs() - dueMs > changed.catchUpMs();
-    return missed ? skipMissed(changed, 1, dueMs, dueMs) : fireOrCountBlocked(changed, dueMs);
+    return missed
+        ? skipMissed(changed, 1, dueMs, dueMs)
+        : fireOrCountBlocked(changed, dueMs, before.passedMs());
   }
 
   void change(Command.ChangeSchedule c) {
@@ -266,11 +276,30 @@ final class ScheduleState {
               .build()
               .toByteArray());
     }
+    updated = recordDropped(schedule, updated, timesMs.subList(0, done));
     ScheduleSkips skips = updated.progress().skips();
     boolean isCaughtUp =
         timesMs.subList(0, done).contains(skips.lastMissedMs())
             && updated.progress().skipped() == schedule.progress().skipped();
     put(schedule, isCaughtUp ? withSkips(updated, skips.withoutMissed()) : updated);
+  }
+
+  /**
+   * Updates the warning about times that a caller expects to run.
+   *
+   * @param timesMs the times that were started, buffered or skipped between the two states
+   */
+  private Schedule recordDropped(Schedule before, Schedule after, List<Long> timesMs) {
+    if (timesMs.isEmpty() || !FormatFeature.DROPPED_DUE_TIMES.isIn(writer.meta.format())) {
+      return after;
+    }
+    List<Long> dropped =
+        after.progress().skipped() == before.progress().skipped()
+            ? List.of()
+            : timesMs.stream().filter(timeMs -> !isHandled(after, timeMs)).toList();
+    ScheduleSkips skips = after.progress().skips().withoutDropped(timesMs);
+    return withSkips(
+        after, dropped.isEmpty() ? skips : skips.plusDropped(dropped, writer.clockMs()));
   }
 
   private boolean isBackfilling(String id) {
@@ -333,7 +362,7 @@ final class ScheduleState {
         missed
             ? skipMissed(
                 advancedSchedule, 1 + d.missedCount(), d.dueMs(), Math.max(d.dueMs(), d.passedMs()))
-            : fireOrCountBlocked(advancedSchedule, d.dueMs()));
+            : fireOrCountBlocked(advancedSchedule, d.dueMs(), schedule.progress().passedMs()));
   }
 
   /**
@@ -361,9 +390,17 @@ final class ScheduleState {
   }
 
   /** A due time is blocked if it is skipped, or if an earlier one is still buffered. */
-  private Schedule fireOrCountBlocked(Schedule schedule, long atMs) {
+  private Schedule fireOrCountBlocked(Schedule schedule, long atMs, long previousDueMs) {
     Schedule fired = fire(schedule, atMs);
     Schedule.Progress before = schedule.progress();
+    if (schedule.overlap() == OverlapPolicy.CANCEL_OTHER) {
+      // Replacing the previous due time is this policy's purpose. Other times were requested.
+      fired =
+          recordDropped(
+              schedule,
+              fired,
+              before.waiting().stream().filter(timeMs -> timeMs != previousDueMs).toList());
+    }
     Schedule.Progress after = fired.progress();
     boolean isBlocked =
         after.started() == before.started()
@@ -509,6 +546,10 @@ final class ScheduleState {
       long atMs = waiting.removeFirst();
       updated = startRun(updated.with(updated.progress().waiting(waiting)), atMs);
     }
-    return updated;
+    List<Long> buffered = schedule.progress().waiting();
+    return recordDropped(
+        schedule,
+        updated,
+        buffered.subList(0, buffered.size() - updated.progress().waiting().size()));
   }
 }

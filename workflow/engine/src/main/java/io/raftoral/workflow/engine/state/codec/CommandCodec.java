@@ -292,6 +292,7 @@ public final class CommandCodec {
           when !r.requester().isEmpty()
               || r.prefixes().stream().anyMatch(part -> !part.timesMs().isEmpty()) ->
           4;
+      case Command.CreateSchedule s when s.schedule().window().isLimited() -> 10;
       case Command.CreateSchedule s when s.schedule().runTimeoutMs() != 0 -> 8;
       case Command.CreateSchedule s when s.replace() || !s.expectedRevision().isEmpty() -> 4;
       case Command.ChangeSchedule s when !s.expectedRevision().isEmpty() -> 4;
