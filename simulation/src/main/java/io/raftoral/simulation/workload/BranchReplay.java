@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  * incorrectly.
  */
 final class BranchReplay {
+  /** The effects and forks, which may outlast a cancellation. */
+  private static final String OUTLASTING = "lxmrheRV(<{";
+
   private final JournalCursor cursor;
+  private int outlastingSteps;
   private long variable;
   private final List<Long> list = new ArrayList<>();
 
@@ -34,6 +38,9 @@ final class BranchReplay {
   /** Interprets the branch, and returns its result or throws its exception. */
   long run(String program) {
     for (int i = 0; i < program.length(); i++) {
+      if (OUTLASTING.indexOf(program.charAt(i)) >= 0) {
+        outlastingSteps++;
+      }
       switch (program.charAt(i)) {
         case 'a' -> {
           variable = cursor.seen();
@@ -257,8 +264,12 @@ final class BranchReplay {
   }
 
   private void saga(String steps) {
+    int before = outlastingSteps;
     try {
       run(steps);
+      if (outlastingSteps > before) {
+        cursor.receiveDeferredCancellation();
+      }
     } catch (Program.Declined declined) {
       compensate();
       cursor.see(Program.FAILED);

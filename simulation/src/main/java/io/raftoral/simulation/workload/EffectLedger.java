@@ -85,9 +85,17 @@ final class EffectLedger {
    * @param answers what they returned, as {@code run/place/value}
    */
   record Seen(
-      List<Call> calls, Set<String> answers, Set<Long> cooperativeRuns, Set<Long> edition2Runs) {
+      List<Call> calls,
+      Set<String> answers,
+      Set<Long> cooperativeRuns,
+      Set<Long> edition2Runs,
+      Map<Long, Set<Place>> zeroTimers) {
     Seen(Set<Long> cooperativeRuns, Set<Long> edition2Runs) {
-      this(new ArrayList<>(), new HashSet<>(), cooperativeRuns, edition2Runs);
+      this(cooperativeRuns, edition2Runs, Map.of());
+    }
+
+    Seen(Set<Long> cooperativeRuns, Set<Long> edition2Runs, Map<Long, Set<Place>> zeroTimers) {
+      this(new ArrayList<>(), new HashSet<>(), cooperativeRuns, edition2Runs, zeroTimers);
     }
 
     /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
@@ -215,7 +223,8 @@ final class EffectLedger {
   /** Returns a workflow's calls to the service. */
   Seen seen(String workflowId) {
     return byWorkflow.computeIfAbsent(
-        workflowId, id -> new Seen(journals.cooperativeRuns(), journals.edition2Runs()));
+        workflowId,
+        id -> new Seen(journals.cooperativeRuns(), journals.edition2Runs(), journals.zeroTimers()));
   }
 
   /**

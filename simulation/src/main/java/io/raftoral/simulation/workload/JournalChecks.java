@@ -51,6 +51,7 @@ final class JournalChecks {
 
   private final Set<Long> cooperativeRuns = new HashSet<>();
   private final Set<Long> edition2Runs = new HashSet<>();
+  private final Map<Long, Set<EffectLedger.Place>> zeroTimers = new HashMap<>();
   private long positions;
   private long newestProgram;
 
@@ -85,6 +86,11 @@ final class JournalChecks {
   /** The runs of edition 2 or a later one. */
   Set<Long> edition2Runs() {
     return edition2Runs;
+  }
+
+  /** By run, where timers without a duration are stored. A history does not show durations. */
+  Map<Long, Set<EffectLedger.Place>> zeroTimers() {
+    return zeroTimers;
   }
 
   boolean isNewestProgramCooperative() {
@@ -136,6 +142,13 @@ final class JournalChecks {
     authors.put(new Place(run, ByteString.copyFrom(key.path()), last), journalRecord.getBy());
     long first = last - journalRecord.getOutcomeCount() + 1;
     positions += last - first + 1;
+    for (int i = 0; i < journalRecord.getOutcomeCount(); i++) {
+      if (isZeroTimer(journalRecord.getOutcome(i))) {
+        zeroTimers
+            .computeIfAbsent(run, _ -> new HashSet<>())
+            .add(new EffectLedger.Place(key.label(), first + i));
+      }
+    }
     long previous =
         Objects.requireNonNullElse(lastPositions.put(new Branch(run, key.label()), last), 0L);
     if (previous != first - 1) {
@@ -144,6 +157,15 @@ final class JournalChecks {
           node,
           "position " + (previous + 1) + " of run " + run + " next",
           "position " + first);
+    }
+  }
+
+  private static boolean isZeroTimer(ByteString encoded) {
+    try {
+      WorkflowProto.Outcome outcome = WorkflowProto.Outcome.parseFrom(encoded);
+      return outcome.hasTimerSet() && outcome.getTimerSet().getDurationMs() == 0;
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException("an outcome of a journal cannot be read", malformed);
     }
   }
 

@@ -417,6 +417,13 @@ final class JournalCursor {
     fired(await("timer-fired"), deadlineMs);
   }
 
+  /** Replays the wait in which a saga receives a cancellation that a step has outlasted, if any. */
+  void receiveDeferredCancellation() {
+    if (journals.isAtZeroTimer(label)) {
+      sleep(Duration.ZERO);
+    }
+  }
+
   /** Returns whether the entry is a fired timer, and checks that it is not early. */
   boolean fired(HistoryEntry event, long deadlineMs) {
     if (!event.kind().equals("timer-fired")) {

@@ -23,6 +23,7 @@ final class Journals {
   private final boolean shared;
 
   private final boolean edition2;
+  private final Set<EffectLedger.Place> zeroTimers;
 
   private final Map<String, Integer> cursors = new HashMap<>();
   private final Map<EffectLedger.Place, Long> expectedInputs = new HashMap<>();
@@ -39,7 +40,12 @@ final class Journals {
    */
   record PassedOver(String branch, long position, long known, String requestId) {}
 
-  Journals(List<HistoryEntry> all, boolean shared, boolean edition2) {
+  Journals(
+      List<HistoryEntry> all,
+      boolean shared,
+      boolean edition2,
+      Set<EffectLedger.Place> zeroTimers) {
+    this.zeroTimers = zeroTimers;
     this.edition2 = edition2;
     this.shared = shared;
     long count = 0;
@@ -112,6 +118,11 @@ final class Journals {
   long passed(String branch) {
     int count = cursors.getOrDefault(branch, 0);
     return count == 0 ? 0 : entries.getOrDefault(branch, List.of()).get(count - 1).position();
+  }
+
+  /** Whether a branch's next entry sets a timer without a duration. */
+  boolean isAtZeroTimer(String branch) {
+    return zeroTimers.contains(new EffectLedger.Place(storedIn(branch), next(branch).position()));
   }
 
   boolean atEnd(String branch) {

@@ -433,9 +433,10 @@ public final class OperationsWorkload implements EngineWorkload {
     DivergenceFaults divergences =
         new DivergenceFaults(node, cluster, reference, () -> random.chance(divergenceChance));
     running.put(node, new NodeProcess(runtime, divergences));
+    StepOptions options = new StepOptions(edition);
     WorkflowType<?, ?> type =
         OperatedWorkflow.type(
-            new StepOptions(edition),
+            options,
             effect -> {
               if (effect.effect().equals(OperatedWorkflow.Action.EFFECT_ONCE.name())
                   && !atMostOnceKeys.add(effect.idempotencyKey())) {
@@ -445,9 +446,10 @@ public final class OperationsWorkload implements EngineWorkload {
                     "an at-most-once effect to run once",
                     "it runs again: " + effect);
               }
-              runtime.sleep(
-                  random.between(0, random.pick(10L, OperatedWorkflow.MAX_EFFECT_MS))
-                      * NANOS_PER_MS);
+              long ms = random.between(0, random.pick(10L, OperatedWorkflow.MAX_EFFECT_MS));
+              reference
+                  .finishing()
+                  .perform(effect, options, () -> runtime.sleep(ms * NANOS_PER_MS));
               return values.pad(effect.idempotencyKey());
             },
             divergences::shouldDiverge);

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +84,8 @@ final class ProgramCheck {
         new Journals(
             run.journal(),
             seen.cooperativeRuns().contains(number),
-            seen.edition2Runs().contains(number));
+            seen.edition2Runs().contains(number),
+            seen.zeroTimers().getOrDefault(number, Set.of()));
   }
 
   /**

@@ -873,7 +873,7 @@ public final class RandomWorkflows implements EngineWorkload {
       cluster.traceWorkflow(
           node, "effect " + effect.effect() + " of " + effect.attemptKey() + " begins");
       try {
-        work(effect);
+        reference.finishing().perform(effect, options, () -> work(effect));
       } catch (InterruptedException interrupted) {
         if (isTimedOut(effect, world.nowNanos() - call.beganNanos())) {
           ledger.timedOut(call);
@@ -967,7 +967,8 @@ public final class RandomWorkflows implements EngineWorkload {
 
     @Override
     public Verified<Long> verify(EffectContext effect) throws Exception {
-      runtime.sleep(random.exponential(SHORT_EFFECT_NANOS));
+      long nanos = random.exponential(SHORT_EFFECT_NANOS);
+      reference.finishing().perform(effect, options, () -> runtime.sleep(nanos));
       if (random.chance(FAIL_CHANCE)) {
         throw new ConnectException("refused");
       }

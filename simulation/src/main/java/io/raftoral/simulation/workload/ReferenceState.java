@@ -79,6 +79,7 @@ public final class ReferenceState implements ReferenceModel {
   private final SimRandom random;
   private final RunRules runs;
   private final EditionRules editions;
+  private final FinishingAttempts finishing;
   private final ScheduleRules schedules;
   private final QueueRules queues;
 
@@ -105,6 +106,7 @@ public final class ReferenceState implements ReferenceModel {
     this.cluster = cluster;
     random = world.random("reference state");
     editions = new EditionRules(this::require, marks);
+    finishing = new FinishingAttempts(cluster::nowMs);
     runs = new RunRules(this::require, marks, editions);
     schedules = new ScheduleRules(this::require, marks, runs);
     queues = new QueueRules(this::require, marks, runs);
@@ -146,6 +148,10 @@ public final class ReferenceState implements ReferenceModel {
 
   EditionRules editions() {
     return editions;
+  }
+
+  FinishingAttempts finishing() {
+    return finishing;
   }
 
   RunRules runs() {
@@ -275,8 +281,9 @@ public final class ReferenceState implements ReferenceModel {
             Math.max(run.head.wakeMs(), run.changedMs), limitMs, "a sleeping run to be woken", run);
       }
       if (!run.head.requests().timedOut()) {
+        long deadlineMs = Math.max(run.info.origin().deadlineMs(), run.info.startedMs());
         checkDeadline(
-            Math.max(run.info.origin().deadlineMs(), run.info.startedMs()),
+            Math.max(deadlineMs, finishing.delayUntilMs(run.info.run())),
             limitMs,
             "a run to time out",
             run);
