@@ -22,6 +22,7 @@ final class SnapshotScheduler {
   private static final long FIRST_RETRY_MS = 1_000;
   private static final long MAX_RETRY_MS = 60_000;
   private static final long BACKOFF_MS = 100;
+  private static final int REPEATED_FAILURES = 3;
 
   /** Bounds the log's growth when another member's snapshot hangs. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -39,7 +40,7 @@ final class SnapshotScheduler {
   private boolean active;
 
   private long waitingSinceNanos;
-  private long retryMs = FIRST_RETRY_MS;
+  private int storeFailures;
 
   SnapshotScheduler(
       long node,
@@ -128,12 +129,16 @@ final class SnapshotScheduler {
     turn = SnapshotTurn.SNAPSHOT_TURN_NONE;
     if (stored) {
       active = false;
-      retryMs = FIRST_RETRY_MS;
+      storeFailures = 0;
       poll();
     } else {
-      timer.schedule(retryMs, this::begin);
-      retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs);
+      timer.schedule(retryDelayMs(++storeFailures), this::begin);
     }
+  }
+
+  /** Doubles with each consecutive failure. */
+  private static long retryDelayMs(int failures) {
+    return (long) Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * Math.pow(2, failures - 1));
   }
 
   /**
@@ -141,10 +146,10 @@ final class SnapshotScheduler {
    * thread.
    */
   void export(Consumer<StateMachine.SnapshotView> opened) {
-    export(opened, FIRST_RETRY_MS);
+    export(opened, 0);
   }
 
-  private void export(Consumer<StateMachine.SnapshotView> opened, long delayMs) {
+  private void export(Consumer<StateMachine.SnapshotView> opened, int earlierFailures) {
     var ignored =
         jobs.export()
             .whenComplete(
@@ -152,9 +157,9 @@ final class SnapshotScheduler {
                   if (failure == null) {
                     opened.accept(written);
                   } else {
-                    exportFailedAgain.set(delayMs > 2 * FIRST_RETRY_MS);
-                    timer.schedule(
-                        delayMs, () -> export(opened, Math.min(MAX_RETRY_MS, 2 * delayMs)));
+                    int failures = earlierFailures + 1;
+                    exportFailedAgain.set(failures >= REPEATED_FAILURES);
+                    timer.schedule(retryDelayMs(failures), () -> export(opened, failures));
                   }
                 });
   }
