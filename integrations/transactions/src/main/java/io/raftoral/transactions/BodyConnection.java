@@ -6,6 +6,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
@@ -174,12 +175,32 @@ final class BodyConnection implements InvocationHandler {
           try {
             return call(statement, method, arguments);
           } catch (SQLException failed) {
-            if (SqlFailures.isRollback(failed)) {
+            if (!isStep && hasRolledBack(failed)) {
               rollbackCause = failed;
             }
             throw failed;
           }
         });
+  }
+
+  /**
+   * InnoDB rolls back either the statement or the transaction after a lock timeout, depending on a
+   * setting. MariaDB, which alone executes the comment, can also confirm it: the timeout of a
+   * metadata lock has the same error code, and leaves the transaction open.
+   */
+  private boolean hasRolledBack(SQLException failed) {
+    if (!SqlFailures.isLockTimeout(failed)) {
+      return SqlFailures.isRollback(failed);
+    }
+    try (Statement statement = connection.createStatement();
+        ResultSet setting =
+            statement.executeQuery(
+                "SELECT @@innodb_rollback_on_timeout /*M! AND NOT @@in_transaction */")) {
+      return !setting.next() || setting.getBoolean(1);
+    } catch (SQLException unknown) {
+      failed.addSuppressed(unknown);
+      return true;
+    }
   }
 
   private static void rejectTransactionControl(@Nullable Object @Nullable [] arguments)

@@ -78,11 +78,17 @@ final class SqlFailures {
 
   /**
    * Whether the database has rolled back the whole transaction. Code 1020 is a write conflict under
-   * MariaDB's snapshot isolation.
+   * MariaDB's snapshot isolation, and 1206 a full lock table.
    */
   static boolean isRollback(SQLException sql) {
     String state = String.valueOf(sql.getSQLState());
-    return state.startsWith("40") || state.equals("HY000") && sql.getErrorCode() == 1020;
+    return state.startsWith("40")
+        || state.equals("HY000") && (sql.getErrorCode() == 1020 || sql.getErrorCode() == 1206);
+  }
+
+  /** Whether MariaDB or MySQL gave up waiting for a lock. */
+  static boolean isLockTimeout(SQLException sql) {
+    return "HY000".equals(sql.getSQLState()) && sql.getErrorCode() == 1205;
   }
 
   /**

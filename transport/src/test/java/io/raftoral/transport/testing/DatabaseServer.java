@@ -81,7 +81,7 @@ public final class DatabaseServer implements AutoCloseable {
         });
   }
 
-  public static DatabaseServer mariaDb() {
+  public static DatabaseServer mariaDb(String... options) {
     return create(
         (directory, port) -> {
           String data = "--datadir=" + directory + "/data";
@@ -95,15 +95,18 @@ public final class DatabaseServer implements AutoCloseable {
               directory,
               "jdbc:mariadb://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true",
               "root",
-              List.of(
-                  program("mariadbd"),
-                  "--no-defaults",
-                  data,
-                  "--port=" + port,
-                  "--bind-address=127.0.0.1",
-                  "--socket=" + directory + "/socket",
-                  "--innodb-lock-wait-timeout=3600",
-                  "--max-connections=200"));
+              Stream.concat(
+                      Stream.of(
+                          program("mariadbd"),
+                          "--no-defaults",
+                          data,
+                          "--port=" + port,
+                          "--bind-address=127.0.0.1",
+                          "--socket=" + directory + "/socket",
+                          "--innodb-lock-wait-timeout=3600",
+                          "--max-connections=200"),
+                      Stream.of(options))
+                  .toList());
         });
   }
 
