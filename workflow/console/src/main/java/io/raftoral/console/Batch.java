@@ -81,6 +81,10 @@ final class Batch {
     return head.command();
   }
 
+  BatchFile.Head head() {
+    return head;
+  }
+
   int size() {
     return results.length;
   }

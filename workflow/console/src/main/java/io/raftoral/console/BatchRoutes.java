@@ -159,8 +159,10 @@ final class BatchRoutes {
                   user,
                   command);
             });
-    if (!batch.command().equals(command)
-        && !batch.command().equals(command(task, start, task.legacyCommand()))) {
+    boolean hasSameCommand =
+        batch.command().equals(command)
+            || batch.command().equals(command(task, start, task.legacyCommand()));
+    if (!hasSameCommand || differsBeyondCommand(batch.head(), task, start)) {
       throw new ProblemException(
           409,
           "ID_IN_USE",
@@ -169,6 +171,23 @@ final class BatchRoutes {
               + ", which does something else; use a new key");
     }
     return startedResponse(batch);
+  }
+
+  /** The equivalent command omits a long list of IDs, the run numbers and {@code onlyIfSafe}. */
+  private static boolean differsBeyondCommand(BatchFile.Head known, BatchTask task, Start start) {
+    if (task.action() == BatchAction.RESTART
+        && Boolean.TRUE.equals(task.onlyIfSafe())
+            != Boolean.TRUE.equals(known.task().onlyIfSafe())) {
+      return true;
+    }
+    if (start.ids() == null) {
+      return false;
+    }
+    Targets targets = targetsByIds(start.ids(), start.runs());
+    return !new HashSet<>(targets.workflows()).equals(new HashSet<>(known.workflows()))
+        || (known.runs() != null
+            && start.runs() != null
+            && !known.runs().equals(targets.runsOf(known.workflows())));
   }
 
   /** Returns the response for a started batch. */

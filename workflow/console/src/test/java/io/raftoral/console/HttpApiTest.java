@@ -24,8 +24,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -1172,6 +1175,30 @@ class HttpApiTest {
     }
     for (String id : ids) {
       assertThat(console.get("/runs/" + id).json().get("unreceived")).as(id).hasSize(1);
+    }
+  }
+
+  @Test
+  void anIdempotencyKeyBelongsToOneBatch() {
+    IntFunction<String> ids =
+        first ->
+            IntStream.range(first, first + 101)
+                .mapToObj(i -> "\"absent-" + i + "\"")
+                .collect(Collectors.joining(",", "\"action\": \"CANCEL\", \"ids\": [", "]"));
+    String restart = "\"action\": \"RESTART\", \"ids\": [\"absent\"]";
+    for (List<String> bodies :
+        List.of(
+            List.of(ids.apply(0), ids.apply(1)),
+            List.of(restart + ", \"runs\": [1]", restart + ", \"runs\": [2]"),
+            List.of(restart, restart + ", \"onlyIfSafe\": true"))) {
+      String key = UUID.randomUUID().toString();
+      Function<String, Integer> post =
+          body -> console.post("/batches", "{" + body + "}", "Idempotency-Key", key).status();
+
+      assertThat(Stream.of(bodies.get(0), bodies.get(1), bodies.get(0)).map(post))
+          .containsExactly(202, 409, 202);
+      String batch = "/batches/" + BatchFile.Head.nameOf(key);
+      await().until(() -> console.get(batch).json().get("state").asString().equals("FINISHED"));
     }
   }
 
