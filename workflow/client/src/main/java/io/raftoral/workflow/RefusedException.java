@@ -2,7 +2,11 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Thrown when a request is refused. The request is guaranteed not to have been executed. */
+/**
+ * Thrown when a request is refused. The request has not been executed, with one exception: an
+ * update whose run ends before it is answered fails with {@link Code#RUN_ENDED}, although its
+ * handler may have executed steps.
+ */
 public final class RefusedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
@@ -23,7 +27,10 @@ public final class RefusedException extends RaftoralException {
     ID_IN_USE,
     /** The request or its input is invalid. */
     BAD_REQUEST,
-    /** The run has ended, and accepts no more requests. */
+    /**
+     * The run has ended, and accepts no more requests. An update that it accepted earlier may have
+     * been partly executed; the message then says so.
+     */
     RUN_ENDED,
     /**
      * The node is shutting down or has failed, or a node lacks something that the request requires.

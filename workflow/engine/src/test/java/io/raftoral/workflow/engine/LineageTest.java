@@ -331,6 +331,19 @@ class LineageTest {
   }
 
   @Test
+  void anUpdateWhoseRunIsTerminatedIsNotReportedAsUnexecuted() {
+    send(start("", "a"));
+    send(new Request.Signal("w", "update", "unhandled", json("1"), true));
+    var waiting = cluster.engine(1).waits().awaitUpdate("w", "update");
+    send(new Request.Cancel("w", "stop", "", true));
+
+    for (var answer : List.of(waiting, cluster.engine(1).waits().awaitUpdate("w", "update"))) {
+      assertRefused(answer, RefusedException.Code.RUN_ENDED);
+      assertThat(answer.exceptionNow()).hasMessageContaining("may have executed steps");
+    }
+  }
+
+  @Test
   void theLimitOnOpenRunsRefusesOnlyStartsThatCreateOne() {
     cluster.reconfigure(config -> config.withLimits(config.limits().withMaxOpenRuns(1)));
     restartLeader();

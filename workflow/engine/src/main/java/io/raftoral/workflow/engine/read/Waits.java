@@ -229,7 +229,7 @@ public final class Waits {
     StateReader.RequestState request = reader.request(info, update.requestId());
     if (request.result() == null
         && (isFinal(status) || LineageReader.isBeforeReuse(request.run(), info))) {
-      throw RequestErrors.runEnded(update.workflowId());
+      throw RequestErrors.updateUnanswered(update.workflowId());
     }
     return request.result();
   }
@@ -303,7 +303,9 @@ public final class Waits {
   /** Fails the pending updates of a run that ended without continuing as new. */
   private void failPendingUpdates(String id) {
     updates.fail(
-        new UpdateKey(id, ""), new UpdateKey(id + '\0', ""), () -> RequestErrors.runEnded(id));
+        new UpdateKey(id, ""),
+        new UpdateKey(id + '\0', ""),
+        () -> RequestErrors.updateUnanswered(id));
   }
 
   public void onAppliedUpTo(long index) {

@@ -212,6 +212,16 @@ public final class RequestErrors {
             + "\": the targeted run has been replaced by a newer run; reload the workflow and try again");
   }
 
+  /** The only refusal of a request that was accepted. Released programs expect its code. */
+  public static RefusedException updateUnanswered(String id) {
+    return new RefusedException(
+        RefusedException.Code.RUN_ENDED,
+        "workflow \""
+            + id
+            + "\" has ended without answering the update, which it had accepted. Its handler may have"
+            + " executed steps: check raftoral workflow history before you repeat the work");
+  }
+
   public static RefusedException runEnded(String id) {
     return new RefusedException(
         RefusedException.Code.RUN_ENDED,
