@@ -63,7 +63,7 @@ public interface ValueCodec {
    * Returns a keyed hash of a value, which reveals nothing without the key. Equal values encoded
    * with the same key must have the same hash, so that nodes can recognize a repeated input without
    * decoding it. If no hash is provided, nodes decode both inputs, and repeated starts take
-   * slightly longer.
+   * slightly longer. They then cannot tell a repeated message from another with its request ID.
    */
   default byte[] digest(byte[] value) {
     return new byte[0];

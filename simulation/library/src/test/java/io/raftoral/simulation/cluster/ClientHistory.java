@@ -47,6 +47,7 @@ final class ClientHistory {
     START,
     REDELIVERY,
     SAME_REQUEST_ID,
+    OLD_REQUEST_ID,
     RESTART,
     AWAIT_LATEST,
     AWAIT_STARTED,
@@ -58,6 +59,14 @@ final class ClientHistory {
 
   /** A call whose arguments {@code choice} selects from the history so far. */
   record Action(Kind kind, int choice) {}
+
+  /** An update's value. Swapping its parts keeps all JSON tokens. */
+  record Transfer(String from, String to) {
+    static Transfer of(String value) {
+      int split = value.startsWith("+") ? 1 : value.length() - 1;
+      return new Transfer(value.substring(0, split), value.substring(split));
+    }
+  }
 
   /** Receives the completion token of each run. */
   static final class Tokens {
@@ -92,7 +101,11 @@ final class ClientHistory {
   private static String run(WorkflowContext context, String input, Tokens tokens) {
     String token = context.completion("reply", String.class).token();
     context.sideEffect("publish", String.class, _ -> tokens.publish(token)).call();
-    context.onUpdate("echo", String.class, String.class, (String value) -> input.charAt(0) + value);
+    context.onUpdate(
+        "echo",
+        Transfer.class,
+        String.class,
+        (Transfer value) -> input.charAt(0) + value.from() + value.to());
     StringBuilder ledger = new StringBuilder(input);
     while (true) {
       String message = context.receive("message", String.class);
@@ -131,6 +144,7 @@ final class ClientHistory {
           case SAME_REQUEST_ID ->
               new Signal(
                   sent.getLast() instanceof Signal last ? last.requestId() : requestId, value);
+          case OLD_REQUEST_ID -> withOldRequestId(choice, new Update(requestId, value));
           case RESTART -> new Restart(requestId, pick(List.of(0, 3, 0, 4, 1, 3, 5), choice));
           case AWAIT_LATEST -> new Await(0);
           case AWAIT_STARTED -> new Await(run);
@@ -144,6 +158,18 @@ final class ClientHistory {
       sent.add(call);
     }
     return call;
+  }
+
+  /** Returns a different message with the request ID of an earlier one, if there is any. */
+  private Call withOldRequestId(int choice, Update fresh) {
+    List<Call> messages =
+        sent.stream().filter(each -> each instanceof Update || each instanceof Signal).toList();
+    return switch (messages.isEmpty() ? fresh : pick(messages, choice)) {
+      case Update(String requestId, String value) ->
+          new Update(requestId, Transfer.of(value).to() + Transfer.of(value).from());
+      case Signal signal -> new Signal(signal.requestId(), fresh.value());
+      default -> fresh;
+    };
   }
 
   private static <T> T pick(List<T> options, int choice) {
@@ -195,7 +221,7 @@ final class ClientHistory {
             + ((ProtocolClient) client).<String>handleOf(id, run, String.class, 2).result(wait);
       }
       case Update(String requestId, String value) -> {
-        return client.handle(id).update("echo", requestId, String.class, value);
+        return client.handle(id).update("echo", requestId, String.class, Transfer.of(value));
       }
       case Signal(String requestId, String message) ->
           client.handle(id).signal("message", requestId, message);

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * ClientHistory#type}. A run processes its messages at any time after they are acknowledged, so the
  * checker's state is the set of all states that explain the responses so far.
  *
- * <p>A request ID must be recognized within the documented window, and may be outside it. After an
- * ID reuse, it must be free for a different message, unless the latest run has taken it over.
+ * <p>A request ID must be recognized within the documented window, and forgotten outside it. After
+ * an ID reuse, it must be free for a different message, unless the latest run has taken it over.
  */
 final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Call, String> {
   static final String OK = "ok";
@@ -59,6 +59,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     long number;
 
     int first;
+    int original;
     int completionOf;
     int childrenOf;
     boolean continues;
@@ -75,6 +76,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       Run copy = new Run();
       copy.number = number;
       copy.first = first;
+      copy.original = original;
       copy.completionOf = completionOf;
       copy.childrenOf = childrenOf;
       copy.continues = continues;
@@ -95,7 +97,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     public String toString() {
       return "#"
           + number
-          + List.of(first, completionOf, childrenOf, continues, input, messages, status)
+          + List.of(first, original, completionOf, childrenOf, continues, input, messages, status)
           + (cancelled ? " cancelled" : "")
           + (deleted ? " deleted" : overdue ? " overdue" : "");
     }
@@ -168,6 +170,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       }
       Run run = new Run();
       run.first = first;
+      run.original = runs.size();
       run.completionOf = runs.size();
       run.childrenOf = runs.size();
       run.input = input;
@@ -185,6 +188,10 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     private boolean mustRecognize(Receipt receipt) {
       return window().stream()
           .anyMatch(i -> receipt.run <= i && i <= receipt.certain.run && !runs.get(i).deleted);
+    }
+
+    private boolean mayRecognize(Receipt receipt) {
+      return window().stream().anyMatch(i -> receipt.run <= i && i <= receipt.possible.run);
     }
 
     private void accept(String requestId, Call call, String message) {
@@ -319,6 +326,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       List<Receipt> receipts =
           state.receipts.stream()
               .filter(each -> requestIdOf(each.call).equals(requestIdOf(call)))
+              .filter(state::mayRecognize)
               .toList();
       List<Receipt> obstacles =
           receipts.stream()
@@ -394,6 +402,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       case "fail" -> run.status = "FAILED " + ledger;
       default -> {
         run.status = CONTINUED;
+        next.remembered.removeIf(each -> run.first <= each && each < run.original);
         Run continuation =
             next.add(run.first, ledger, run.messages.stream().skip(booked.size() + 1L).toList());
         continuation.continues = true;
@@ -539,6 +548,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       source.status = source.isOpen() ? CONTINUED : source.status;
       state.remembered.addAll(state.window());
       Run run = state.add(source.first, source.input, source.messages);
+      run.original = source.original;
       run.childrenOf = source.childrenOf;
       if (restart.position > 0) {
         run.completionOf = source.completionOf;

@@ -150,6 +150,18 @@ class ClientModelTest {
     }
   }
 
+  @Test
+  void aRestartedParentGetsOnlyItsOwnChild() {
+    ParentHistory.Action[] actions = ParentHistory.Action.values();
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + HISTORIES / 2; seed++) {
+      ParentHistory history = new ParentHistory(seed);
+      // Most histories should get far, so every third call advances the parent.
+      new Random(seed)
+          .ints(40, -2, actions.length)
+          .forEach(choice -> history.perform(actions[Math.max(0, choice)]));
+    }
+  }
+
   /** Random histories rarely get this far. The model must allow only these last responses. */
   @ParameterizedTest
   @CsvSource({
@@ -162,7 +174,11 @@ class ClientModelTest {
     "start +a pause restart +b, ID_IN_USE",
     "start +a pause restart end start +b, ok|ID_IN_USE",
     "start +a pause end start +b pause end start +a, ID_IN_USE",
-    "start +a pause end start +b pause end start +b +c end await, COMPLETED x+c"
+    "start +a pause end start +b pause end start +b +c end await, COMPLETED x+c",
+    "start transfer pause end start swapped, x1+",
+    "start transfer swapped, ID_IN_USE",
+    "start +a pause continue pause restart pause continue pause +b, ok|ID_IN_USE",
+    "start +a pause restart continue +b, ID_IN_USE"
   })
   void anIdReuseFreesOldRequestIdsForDifferentRequests(String script, String allowed) {
     List<Call> calls = new ArrayList<>();
@@ -173,12 +189,19 @@ class ClientModelTest {
     Set<State> states = model.initial();
     for (int i = 0; i < calls.size() - 1; i++) {
       Call call = calls.get(i);
-      states =
-          model.step(states, call, call instanceof Start ? "run " + (i + 1) : "ok").orElseThrow();
+      String response =
+          switch (call) {
+            case Start _ -> "run " + (i + 1);
+            case Update update -> "x" + update.value();
+            default -> "ok";
+          };
+      states = model.step(states, call, response).orElseThrow();
     }
     Set<State> before = states;
 
-    assertThat(Stream.of("ok", "ID_IN_USE", "xu", "COMPLETED x", "COMPLETED x+a", "COMPLETED x+c"))
+    assertThat(
+            Stream.of(
+                "ok", "ID_IN_USE", "xu", "x1+", "COMPLETED x", "COMPLETED x+a", "COMPLETED x+c"))
         .filteredOn(response -> model.step(before, calls.getLast(), response).isPresent())
         .containsExactly(allowed.split("\\|"));
     new Simulation(1).runInOrder(calls);
@@ -187,12 +210,14 @@ class ClientModelTest {
   private static Call callFor(String word, String unusedId) {
     return switch (word) {
       case "start" -> new Start(unusedId, IdReuse.IF_ENDED, "x", "");
-      case "end" -> new Signal(unusedId, "end");
+      case "end", "continue" -> new Signal(unusedId, word);
       case "restart" -> new Restart(unusedId, 0);
       case "pause" -> new Pause(false);
       case "await" -> new Await(0);
       case "cancel" -> new Stop("shared", false);
       case "update" -> new Update("shared", "u");
+      case "transfer" -> new Update("shared", "+1");
+      case "swapped" -> new Update("shared", "1+");
       default -> new Signal("shared", word);
     };
   }

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -20,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps values that a {@link ValueCodec} has encoded, as {@code encrypted(KEY:BYTES)} in Base64.
- * Start inputs, which must be comparable, use {@code encrypted(KEY:BYTES:DIGEST)}. No JSON has this
- * prefix, so envelopes are self-describing. They are text because they are also embedded in
- * strings, such as stack traces.
+ * Inputs and messages, which must be comparable, use {@code encrypted(KEY:BYTES:DIGEST)}. No JSON
+ * has this prefix, so envelopes are self-describing. They are text because they are also embedded
+ * in strings, such as stack traces.
  *
  * <p><em>Sealing</em> puts a value into an envelope, and <em>opening</em> takes it out. A large
  * value is <em>offloaded</em> to the payload store instead. Its {@link ValueReference} counts as
@@ -283,11 +284,31 @@ public final class Envelopes {
     return seal(json, true);
   }
 
+  /** Seals the value of a signal or update, with a digest for its {@link MessageHash}. */
+  public byte[] sealMessage(String requestId, byte[] json) {
+    return seal(json, valueCodec -> MessageHash.digest(valueCodec, requestId, json));
+  }
+
+  static MessageHash messageHash(byte[] envelope) {
+    Parts parts = parts(Payloads.text(envelope));
+    try {
+      return parts == null
+          ? MessageHash.NONE
+          : MessageHash.ofDigest(parts.value.key(), Base64.getUrlDecoder().decode(parts.digest));
+    } catch (IllegalArgumentException malformed) {
+      return MessageHash.NONE;
+    }
+  }
+
   private byte[] seal(byte[] json, boolean withDigest) {
+    return seal(json, withDigest ? valueCodec -> valueCodec.digest(json) : null);
+  }
+
+  private byte[] seal(byte[] json, @Nullable Function<ValueCodec, byte[]> digester) {
     ValueCodec valueCodec = codec.get();
     return valueCodec == null || isSealed(json) || !seal()
         ? json
-        : Payloads.bytes(envelope(valueCodec, json, withDigest));
+        : Payloads.bytes(envelope(valueCodec, json, digester));
   }
 
   private static Encoded encode(ValueCodec valueCodec, byte[] value) {
@@ -298,11 +319,12 @@ public final class Envelopes {
     }
   }
 
-  private static String envelope(ValueCodec valueCodec, byte[] value, boolean withDigest) {
+  private static String envelope(
+      ValueCodec valueCodec, byte[] value, @Nullable Function<ValueCodec, byte[]> digester) {
     Encoded encoded = encode(valueCodec, value);
     byte[] digest;
     try {
-      digest = withDigest ? valueCodec.digest(value) : new byte[0];
+      digest = digester == null ? new byte[0] : digester.apply(valueCodec);
     } catch (Exception failed) {
       throw cannotEncrypt(failed);
     }
@@ -322,7 +344,7 @@ public final class Envelopes {
     ValueCodec valueCodec = codec.get();
     return valueCodec == null || text.isEmpty() || !seal()
         ? text
-        : envelope(valueCodec, Payloads.bytes(text), false);
+        : envelope(valueCodec, Payloads.bytes(text), null);
   }
 
   /**
@@ -492,6 +514,11 @@ public final class Envelopes {
       return Comparison.UNKNOWN;
     }
     return first.digest.equals(second.digest) ? Comparison.SAME : Comparison.DIFFERENT;
+  }
+
+  /** Whether a string contains an envelope, which {@link #showText} would replace. */
+  public static boolean isEmbeddedIn(String text) {
+    return text.contains(PREFIX);
   }
 
   /** Whether JSON is what {@link #show} returns for a value that it cannot decrypt. */

@@ -78,6 +78,11 @@ public record CompletionToken(String workflowId, String name, UUID id) {
 
   /** Returns the request ID of the response. */
   public String requestId() {
+    return requestIdOf(id);
+  }
+
+  /** Returns the request ID of the response to the completion with this ID. */
+  public static String requestIdOf(UUID id) {
     return "completion-" + id;
   }
 

@@ -253,7 +253,7 @@ final class Commands {
         id,
         signal.requestId(),
         signal.name(),
-        sealSignal(id, json),
+        sealSignal(signal, json),
         signal.update(),
         FormatFeature.RUN_TARGETS.isIn(format())
             ? StaleCompletions.targetRun(target, signal)
@@ -487,7 +487,7 @@ final class Commands {
         startRequest.requestId(),
         startRequest.reuse(),
         startRequest.signal(),
-        startRequest.signal().isEmpty() ? json : sealSignal(startRequest.workflowId(), json),
+        startRequest.signal().isEmpty() ? json : sealSignal(startRequest, json),
         isStrictEnabled(startRequest.strict() && !startRequest.signal().isEmpty()),
         startRequest.queue(),
         !startRequest.signal().isEmpty()
@@ -756,9 +756,11 @@ final class Commands {
    * Returns a signal payload in its stored form. It stays in plaintext before format 3, because its
    * run may have started before every member could read encrypted values.
    */
-  private byte[] sealSignal(String id, byte[] json) {
+  private byte[] sealSignal(Request.Command request, byte[] json) {
     return FormatFeature.ENCRYPTION.isIn(capabilities.format())
-        ? RequestValues.seal(config.envelopes()::seal, offload(id, json))
+        ? RequestValues.seal(
+            value -> config.envelopes().sealMessage(request.requestId(), value),
+            offload(request.workflowId(), json))
         : json;
   }
 

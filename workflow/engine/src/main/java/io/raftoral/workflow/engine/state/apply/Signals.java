@@ -34,8 +34,10 @@ import io.raftoral.workflow.wire.WarningCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +100,7 @@ public final class Signals {
    * Like {@link #isKnownRequest}, but a run that reuses a workflow ID may give an old request ID to
    * a different request, which cannot be a redelivery.
    */
-  private boolean isRequestIdTaken(RunInfo info, String requestId, int fingerprint) {
+  private boolean isRequestIdTaken(RunInfo info, String requestId, RequestFingerprint fingerprint) {
     RequestState earlier = writer.request(info, requestId);
     if (!LineageReader.isBeforeReuse(earlier.run(), info)) {
       return earlier.known();
@@ -106,17 +108,24 @@ public final class Signals {
     // Before format 8, this run holds the record itself, so the ID is always taken.
     for (long run : Lineage.requestWindow(info)) {
       RecordCodec.RequestRecord stored = writer.request(info.slot(), run, requestId);
-      if (stored != null
-          && (run == info.run() || !RequestFingerprint.differ(stored.fingerprint(), fingerprint))) {
+      if (stored != null && (run == info.run() || !stored.fingerprint().differsFrom(fingerprint))) {
         return true;
       }
     }
     return false;
   }
 
-  /** Classifies a request with a known ID as a retry or as a reuse of the ID. */
-  Applied.RequestStatus classifyDuplicate(RunInfo info, String requestId, int fingerprint) {
-    return RequestFingerprint.differ(writer.request(info, requestId).fingerprint(), fingerprint)
+  /**
+   * Classifies a request with a known ID as a retry or as a reuse of the ID. A client may number
+   * the requests of each lineage, so one that only resembles an earlier lineage's is not taken for
+   * it.
+   */
+  Applied.RequestStatus classifyDuplicate(
+      RunInfo info, String requestId, RequestFingerprint fingerprint) {
+    RequestState earlier = writer.request(info, requestId);
+    return (LineageReader.isBeforeReuse(earlier.run(), info)
+            ? earlier.fingerprint().mayDifferFrom(fingerprint)
+            : earlier.fingerprint().differsFrom(fingerprint))
         ? Applied.RequestStatus.REUSED
         : Applied.RequestStatus.KNOWN;
   }
@@ -128,16 +137,19 @@ public final class Signals {
 
   /** Records that a request was applied to a run. {@code audit} is its audit entry, or null. */
   void recordRequest(
-      RunInfo info, String requestId, RecordCodec.@Nullable AuditEntry audit, int fingerprint) {
-    int storedFingerprint =
-        FormatFeature.REQUEST_DETAILS.isIn(writer.meta.format())
-            ? fingerprint
-            : RequestFingerprint.UNKNOWN;
+      RunInfo info,
+      String requestId,
+      RecordCodec.@Nullable AuditEntry audit,
+      RequestFingerprint fingerprint) {
     put(
         info,
         requestId,
         new RecordCodec.RequestRecord(
-            writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, null, audit, storedFingerprint));
+            writer.clockMs(),
+            RecordCodec.RequestRecord.THIS_RUN,
+            null,
+            audit,
+            fingerprint.storedIn(writer.meta.format())));
   }
 
   private void put(RunInfo info, String requestId, RecordCodec.RequestRecord request) {
@@ -170,7 +182,7 @@ public final class Signals {
   }
 
   void signal(Command.Signal s) {
-    int fingerprint = RequestFingerprint.of(s.update(), s.name(), s.value());
+    RequestFingerprint fingerprint = RequestFingerprint.of(s.update(), s.name(), s.value());
     RunInfo info = writer.info(s.workflowId());
     OpenRun run = info == null ? null : writer.openRun(info);
     Applied.RequestStatus status;
@@ -180,6 +192,9 @@ public final class Signals {
         ? isKnownRequest(info, s.requestId())
         : isRequestIdTaken(info, s.requestId(), fingerprint)) {
       status = classifyDuplicate(info, s.requestId(), fingerprint);
+      if (status == Applied.RequestStatus.KNOWN && run != null) {
+        warnIfOnlyKnownThroughReuse(info, s);
+      }
     } else if (isReplaced(info, s.run())) {
       status = Applied.RequestStatus.REPLACED;
     } else if (run == null) {
@@ -203,6 +218,50 @@ public final class Signals {
       status = Applied.RequestStatus.ACCEPTED;
     }
     writer.events.add(new Applied.RequestHandled(s.workflowId(), s.requestId(), status));
+  }
+
+  /** Edition 3 would deliver such a message, which is probably a loop's next one. */
+  private void warnIfOnlyKnownThroughReuse(RunInfo info, Command.Signal s) {
+    Lineage lineage = info.lineage();
+    if (FormatFeature.FORGETFUL_CONTINUATIONS.isIn(writer.meta.format())
+        && lineage.isContinuation()
+        && lineage.previous() != lineage.first()
+        && writer.request(info.slot(), info.run(), s.requestId()) == null
+        && LineageReader.isBeforeReuse(writer.request(info, s.requestId()).run(), info)) {
+      writer.warnings.add(
+          info,
+          RunWarning.UNHANDLED_MESSAGE,
+          "message "
+              + s.name()
+              + " was dropped, because it repeats request \""
+              + s.requestId()
+              + "\" from before the workflow ID was reused; unless it was a redelivery, send it"
+              + " again with its own ID");
+    }
+  }
+
+  /** Lets each completion that a restarted run has kept without its response accept another. */
+  void reopenCompletions(RunInfo run, Command.Restart restart) {
+    Set<String> unanswered = new TreeSet<>();
+    Set<String> answered = new HashSet<>();
+    restart.signals().forEach(signal -> answered.add(signal.requestId()));
+    for (Command.Restart.BranchPrefix prefix : restart.prefixes()) {
+      for (ByteString encoded : prefix.outcomes()) {
+        Outcome outcome = OutcomeCodec.decode(encoded);
+        if (outcome instanceof Outcome.UuidDrawn drawn
+            && CompletionToken.runOf(drawn.uuid()) != 0) {
+          unanswered.add(CompletionToken.requestIdOf(drawn.uuid()));
+        } else if (outcome instanceof Outcome.Received received) {
+          answered.add(received.entry().requestId());
+        }
+      }
+    }
+    unanswered.removeAll(answered);
+    for (String requestId : unanswered) {
+      writer.put(
+          writer.keys.request(run.slot(), run.run(), requestId),
+          RecordCodec.request(RecordCodec.RequestRecord.FREED));
+    }
   }
 
   /**
@@ -311,7 +370,7 @@ public final class Signals {
   }
 
   void cancel(Command.Cancel c) {
-    int fingerprint = RequestFingerprint.of(c.terminate() ? "terminate" : "cancel");
+    RequestFingerprint fingerprint = RequestFingerprint.of(c.terminate() ? "terminate" : "cancel");
     RunInfo info = writer.info(c.workflowId());
     OpenRun run = info == null ? null : writer.openRun(info);
     Applied.RequestStatus status;

@@ -128,7 +128,8 @@ final class Starts {
     if (!command.signal().isEmpty()
         && run.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
       if (command.update()) {
-        int fingerprint = RequestFingerprint.of(true, command.signal(), command.value());
+        RequestFingerprint fingerprint =
+            RequestFingerprint.of(true, command.signal(), command.value());
         writer.events.add(
             new Applied.RequestHandled(
                 start.workflowId(),
@@ -143,7 +144,8 @@ final class Starts {
 
   /** A refusal would break callers that build the value again for each delivery (decision 0014). */
   private void warnIfSignalDiffers(Command.StartWithOptions command, RunInfo run) {
-    int fingerprint = RequestFingerprint.of(false, command.signal(), command.value());
+    RequestFingerprint fingerprint =
+        RequestFingerprint.of(false, command.signal(), command.value());
     if (FormatFeature.DROPPED_SIGNAL_WARNINGS.isIn(writer.meta.format())
         && signals.classifyDuplicate(run, command.requestId(), fingerprint)
             == Applied.RequestStatus.REUSED) {
@@ -408,6 +410,9 @@ final class Starts {
     }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
+    if (FormatFeature.REOPENED_COMPLETIONS.isIn(writer.meta.format())) {
+      signals.reopenCompletions(run.info, r);
+    }
     r.keys()
         .getWarningsList()
         .forEach(each -> writer.warnings.add(run.info, WarningCodec.decode(each)));

@@ -20,9 +20,11 @@ import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.MessageHash;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
@@ -448,16 +450,21 @@ public final class RecordCodec {
    *     or {@link #THIS_RUN}
    * @param answer the response to an update; null until there is one
    * @param audit the audit entry; null if the request named no requester
-   * @param fingerprint its {@code RequestFingerprint}
    */
   public record RequestRecord(
       long appliedMs,
       long run,
       @Nullable Result answer,
       @Nullable AuditEntry audit,
-      int fingerprint) {
+      RequestFingerprint fingerprint) {
     /** Refers to the run with which the record is stored. */
     public static final long THIS_RUN = 0;
+
+    /**
+     * Frees a request ID that an earlier run has used. It is too old to be copied to a later run.
+     */
+    public static final RequestRecord FREED =
+        new RequestRecord(Long.MIN_VALUE, THIS_RUN, null, null, RequestFingerprint.UNKNOWN);
 
     /**
      * Returns the copy that a later run stores, which points to the run that received the request.
@@ -483,7 +490,10 @@ public final class RecordCodec {
         WorkflowProto.RequestRecord.newBuilder()
             .setAppliedMs(request.appliedMs())
             .setRun(request.run())
-            .setPrint(request.fingerprint());
+            .setPrint(request.fingerprint().summary())
+            .setHashBasis(request.fingerprint().value().basis())
+            .setContentHash(request.fingerprint().value().content())
+            .setOrderHash(request.fingerprint().value().order());
     AuditEntry auditEntry = request.audit();
     if (auditEntry != null) {
       builder
@@ -504,7 +514,10 @@ public final class RecordCodec {
         record.getRun(),
         record.hasAnswer() ? Result.decode(record.getAnswer()) : null,
         AuditEntry.of(record.getKind(), record.getAbout(), record.getBy()),
-        record.getPrint());
+        new RequestFingerprint(
+            record.getPrint(),
+            new MessageHash(
+                record.getHashBasis(), record.getContentHash(), record.getOrderHash())));
   }
 
   public static byte[] encodeProgress(long first, byte[] json) {

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.model;
 
 import static io.raftoral.workflow.engine.state.model.RunInfo.Origin.NO_RUN;
 
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,8 @@ import java.util.List;
  *     own are stored
  * @param first the earlier run that began the lineage; unknown if it was extended before format 8
  * @param original the run that this one repeats, through one or more restarts; since format 8
- * @param remembered the runs whose request IDs were known at a restart or an ID reuse, newest first
+ * @param remembered the runs whose request IDs were known at a restart or an ID reuse, and are not
+ *     forgotten yet, newest first
  */
 public record Lineage(
     long previous, long restartOf, long family, long first, long original, List<Long> remembered) {
@@ -40,7 +42,25 @@ public record Lineage(
         withChildren ? run.family() : NO_RUN,
         firstAfter(run, format),
         NO_RUN,
-        run.lineage().remembered);
+        FormatFeature.FORGETFUL_CONTINUATIONS.isIn(format)
+            ? rememberedByContinuation(run)
+            : run.lineage().remembered);
+  }
+
+  /**
+   * A continuation knows the request IDs of the run that it continues, which include those of the
+   * runs that this one repeats. The IDs from before an ID reuse count as those of the first run.
+   */
+  private static List<Long> rememberedByContinuation(RunInfo run) {
+    Lineage lineage = run.lineage();
+    long original = originalOf(run);
+    boolean keepsEarlierLineages =
+        lineage.isStart()
+            || original == lineage.first
+            || !run.has(EditionFeature.FORGOTTEN_ID_REUSE);
+    return lineage.remembered.stream()
+        .filter(each -> each >= original || (keepsEarlierLineages && lineage.excludes(each)))
+        .toList();
   }
 
   /** Returns the lineage of a restart. Its family retains the run that started the children. */

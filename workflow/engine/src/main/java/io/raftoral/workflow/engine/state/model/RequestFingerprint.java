@@ -1,23 +1,25 @@
 package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.MessageHash;
 import io.raftoral.workflow.payload.ValueReference;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.nio.charset.StandardCharsets;
 
 /**
  * A hash of a request's content, stored with its request ID to distinguish a retry from the reuse
  * of the ID for a different request.
  *
- * <p>The hash ignores the order of a value's JSON tokens, because sets and maps may be serialized
- * in a different order on a retry. It omits encrypted values, which differ every time. It also
- * allows for a request that first reaches a node that encrypts, and is retried on one that does not
- * yet.
+ * @param summary hashes the kind and name, and the value's JSON tokens in any order. It omits
+ *     encrypted values, and allows for a request that first reaches a node that encrypts, and is
+ *     retried on one that does not yet
+ * @param value the hash of a message's value, which is stored since format 9
  */
-public final class RequestFingerprint {
+public record RequestFingerprint(int summary, MessageHash value) {
   /** The fingerprint of requests that were applied in an older format. It matches every request. */
-  public static final int UNKNOWN = 0;
+  public static final RequestFingerprint UNKNOWN = new RequestFingerprint(0, MessageHash.NONE);
 
-  /** Only the length of a longer value is hashed, so that the apply thread is not delayed. */
+  /** The summary hashes only the length of a longer value. */
   private static final int MAX_HASHED_BYTES = 64 << 10;
 
   /**
@@ -28,10 +30,16 @@ public final class RequestFingerprint {
 
   private static final String SEPARATORS = " \t\r\n,:{}[]\"";
 
-  private RequestFingerprint() {}
-
   /** Returns the fingerprint of a signal or update. */
-  public static int of(boolean update, String name, byte[] value) {
+  public static RequestFingerprint of(boolean update, String name, byte[] value) {
+    MessageHash hash = MessageHash.of(value);
+    // The summary has only 16 bits for the name.
+    long content = hash.equals(MessageHash.NONE) ? 0 : hash.content() + name.hashCode();
+    return new RequestFingerprint(
+        summary(update, name, value), new MessageHash(hash.basis(), content, hash.order()));
+  }
+
+  private static int summary(boolean update, String name, byte[] value) {
     int kindHash = hash(update ? "update" : "signal") + 31 * hash(name);
     return withoutValue(kindHash)
         | (Envelopes.isSealed(value) && !isLongReference(value)
@@ -44,18 +52,32 @@ public final class RequestFingerprint {
   }
 
   /** Returns the fingerprint of a request that is identified by its kind alone. */
-  public static int of(String kind) {
-    return withoutValue(hash(kind));
+  public static RequestFingerprint of(String kind) {
+    return new RequestFingerprint(withoutValue(hash(kind)), MessageHash.NONE);
   }
 
-  /**
-   * Whether two fingerprints belong to different requests, judging by the parts that both contain.
-   */
-  public static boolean differ(int one, int other) {
-    boolean bothHaveValueHash = (one & VALUE_MASK) != 0 && (other & VALUE_MASK) != 0;
-    return one != UNKNOWN
-        && other != UNKNOWN
-        && ((one ^ other) & (bothHaveValueHash ? ~0 : ~VALUE_MASK)) != 0;
+  /** Returns the parts that a group of this format stores. */
+  public RequestFingerprint storedIn(int format) {
+    if (FormatFeature.MESSAGE_HASHES.isIn(format)) {
+      return this;
+    }
+    return FormatFeature.REQUEST_DETAILS.isIn(format)
+        ? new RequestFingerprint(summary, MessageHash.NONE)
+        : UNKNOWN;
+  }
+
+  /** Whether the requests certainly differ, judging by the parts that both fingerprints contain. */
+  public boolean differsFrom(RequestFingerprint other) {
+    boolean bothHaveValueHash = (summary & VALUE_MASK) != 0 && (other.summary & VALUE_MASK) != 0;
+    return summary != UNKNOWN.summary
+        && other.summary != UNKNOWN.summary
+        && (((summary ^ other.summary) & (bothHaveValueHash ? ~0 : ~VALUE_MASK)) != 0
+            || value.differsFrom(other.value));
+  }
+
+  /** Like {@link #differsFrom}, but also true if an array has another order, as a set's may. */
+  public boolean mayDifferFrom(RequestFingerprint other) {
+    return differsFrom(other) || value.mayDifferFrom(other.value);
   }
 
   private static int withoutValue(int kindHash) {

@@ -8,6 +8,7 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -475,7 +476,13 @@ public record RunInfo(
    * Whether a run counts as a child of this one. A restarted run takes over its source's children.
    */
   public boolean isParentOf(RunInfo child) {
-    return lineage().wasRestarted() || child.origin.parent == family();
+    long parent = child.origin.parent;
+    // The source may have had another family, or have adopted the children of an earlier source.
+    return parent == family()
+        || (parent != Origin.NO_RUN
+            && child.origin.parentSlot == slot
+            && parent >= lineage().first()
+            && parent <= Math.min(lineage().restartOf(), family()));
   }
 
   /** Whether {@code child} was started by the run from which this one was restarted. */
@@ -491,8 +498,13 @@ public record RunInfo(
         ? parent == restartSource
         : parent == lineage().family()
             && lineage().isRestart()
-            && child.run > restartSource
-            && child.run < run;
+            && (isSinceRestartSource(child.run)
+                || (FormatFeature.EXACT_CHILDREN.isIn(Math.max(format, child.format))
+                    && isSinceRestartSource(child.lineage().first())));
+  }
+
+  private boolean isSinceRestartSource(long other) {
+    return other > lineage().restartOf() && other < run;
   }
 
   /** Returns the input of the first run in this chain of continuations; must not be modified. */

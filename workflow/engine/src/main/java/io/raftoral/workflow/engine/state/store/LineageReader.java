@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.FormatFeature;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the links of {@link Lineage}s through the stored runs, any of which may be deleted. */
@@ -68,13 +69,19 @@ public final class LineageReader {
   }
 
   /** Returns the newest run of a parent's ID, if that is responsible for the child. */
-  @Nullable RunInfo currentParent(RunInfo child) {
+  public @Nullable RunInfo currentParent(RunInfo child) {
     RunInfo.Origin origin = child.origin();
     RunInfo starter =
         origin.parent() == RunInfo.Origin.NO_RUN
             ? null
             : reader.info(origin.parentSlot(), origin.parent());
     RunInfo newest = starter == null ? null : reader.info(starter.workflowId());
-    return newest != null && newest.isParentOf(child) ? newest : null;
+    if (newest == null) {
+      return null;
+    }
+    // The appliers of older releases count every child of the ID.
+    boolean countsAll =
+        newest.lineage().wasRestarted() && !FormatFeature.EXACT_CHILDREN.isIn(newest.format());
+    return countsAll || newest.isParentOf(child) ? newest : null;
   }
 }

@@ -681,7 +681,7 @@ public sealed class StateReader permits StateWriter {
    * @param fingerprint the request's fingerprint, or {@link RequestFingerprint#UNKNOWN} if none was
    *     recorded
    */
-  public record RequestState(long run, @Nullable Result result, int fingerprint) {
+  public record RequestState(long run, @Nullable Result result, RequestFingerprint fingerprint) {
     /** Whether the request was applied. */
     public boolean known() {
       return run != RunInfo.Origin.NO_RUN;
@@ -692,6 +692,9 @@ public sealed class StateReader permits StateWriter {
   public RequestState request(RunInfo info, String requestId) {
     for (long run : Lineage.requestWindow(info)) {
       RecordCodec.RequestRecord found = request(info.slot(), run, requestId);
+      if (RecordCodec.RequestRecord.FREED.equals(found)) {
+        break;
+      }
       if (found != null) {
         long receiver = found.run() == RecordCodec.RequestRecord.THIS_RUN ? run : found.run();
         if (receiver != run) {
