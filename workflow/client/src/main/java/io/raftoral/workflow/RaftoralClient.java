@@ -489,6 +489,8 @@ public interface RaftoralClient extends AutoCloseable {
    *       The service may have stored that rejection under the key.
    *   <li>The step is {@code AT_MOST_ONCE}.
    *   <li>The retry would repeat a successful or interrupted step of another branch.
+   *   <li>An ancestor of edition 3 has received the failure, and is still open. The message says
+   *       how to finish the work.
    *   <li>The run's parent or another ancestor has continued since it received the failure, even if
    *       it only waits or has returned. Recover that ancestor instead. As an exception, a batch
    *       with several children of this type may await the others or return; this client then logs

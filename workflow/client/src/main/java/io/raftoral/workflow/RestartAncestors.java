@@ -32,19 +32,13 @@ final class RestartAncestors {
     while (child.summary().endedAt() != null
         && !child.parent().isEmpty()
         && visited.add(child.parent())) {
-      RunDescription parent = describeIfRetained(client, child.parent(), 0);
-      if (parent == null) {
+      Parent found = parentOf(client, child);
+      if (found == null) {
         break;
       }
+      RunDescription parent = found.run;
+      RestartJournal journal = found.journal;
       String id = child.summary().workflowId();
-      RestartJournal journal = read(client, parent);
-      if (!journal.mentionsChild(id)) {
-        parent = describeIfRetained(client, child.parent(), parentRunAtEnd(client, child));
-        journal = parent == null ? journal : read(client, parent);
-      }
-      if (parent == null || !journal.mentionsChild(id)) {
-        break;
-      }
       RunStatus status = child.summary().status();
       // The result of a batch may list its failures.
       boolean hidesFailure =
@@ -76,8 +70,27 @@ final class RestartAncestors {
     return "";
   }
 
+  /** A run whose journal mentions a child. */
+  record Parent(RunDescription run, RestartJournal journal) {}
+
+  /** Returns the latest run of a child's parent, or else the one in which the child ended. */
+  static @Nullable Parent parentOf(RaftoralClient client, RunDescription child) {
+    RunDescription parent =
+        child.parent().isEmpty() ? null : describeIfRetained(client, child.parent(), 0);
+    if (parent == null) {
+      return null;
+    }
+    String id = child.summary().workflowId();
+    RestartJournal journal = read(client, parent);
+    if (!journal.mentionsChild(id) && child.summary().endedAt() != null) {
+      parent = describeIfRetained(client, child.parent(), parentRunAtEnd(client, child));
+      journal = parent == null ? journal : read(client, parent);
+    }
+    return parent != null && journal.mentionsChild(id) ? new Parent(parent, journal) : null;
+  }
+
   /** Whether a child is one of several of its type, which are not alternatives. */
-  private static boolean isBatch(RaftoralClient client, RestartJournal parent, RunSummary child) {
+  static boolean isBatch(RaftoralClient client, RestartJournal parent, RunSummary child) {
     return !parent.hasAlternatives
         && parent
             .siblingsOf(child.workflowId())
@@ -93,7 +106,7 @@ final class RestartAncestors {
       return "has continued its compensation since the failure at position " + received;
     }
     // A wait for a message leaves no entry, so it may be inside the compensation or after its saga.
-    return strict && journal.end.isEmpty() && received != Long.MAX_VALUE
+    return strict && !journal.status().ended() && received != Long.MAX_VALUE
         ? "is still open, and its compensation may have caught the failure"
         : "";
   }
@@ -105,12 +118,12 @@ final class RestartAncestors {
         return "has continued with " + step;
       }
     }
-    if (journal.endsWithException() || journal.end.equals("terminated")) {
+    if (journal.endsWithException() || journal.status() == RunStatus.TERMINATED) {
       return parent.summary().successor() == 0 ? "" : "was restarted, and may start it again";
     }
     // Waiting for a message leaves no entry, so an open run has continued unless it is blocked.
     boolean blockedByFailure = parent.problem() != null && journal.lastWait <= received;
-    boolean onlyCollects = inBatch && (!journal.end.isEmpty() || awaitsOnlyChildren(parent));
+    boolean onlyCollects = inBatch && (journal.status().ended() || awaitsOnlyChildren(parent));
     return received == Long.MAX_VALUE || blockedByFailure || onlyCollects
         ? ""
         : "has continued since it received the failure at position " + received;

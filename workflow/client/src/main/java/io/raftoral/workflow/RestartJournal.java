@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * the main branch: that of the entry itself, or of the fork or message that led to it.
  */
 final class RestartJournal {
-  private static final Set<String> EXCEPTIONAL_ENDS = Set.of("failed", "cancelled", "timed-out");
+  private static final Set<RunStatus> EXCEPTIONAL_ENDS =
+      Set.of(RunStatus.FAILED, RunStatus.CANCELLED, RunStatus.TIMED_OUT);
   private static final Set<String> WAIT_KINDS =
       Set.of("timer-set", "signal", "update", "child-end", "cancel");
   private static final Set<String> BETWEEN_ATTEMPT_KINDS =
@@ -96,6 +98,10 @@ final class RestartJournal {
       return new RestartPlan.Step(position, kind, name, failedChild ? State.FAILED : state);
     }
 
+    boolean isChild() {
+      return kind.equals("child-start");
+    }
+
     /** Whether it succeeded, and is not part of a compensation. */
     boolean isProgress() {
       return state == State.DONE || state == State.UNDONE;
@@ -118,11 +124,15 @@ final class RestartJournal {
   /** The branches that have ended or responded, and whether they did so with an exception. */
   final Map<String, Boolean> branchFailed = new HashMap<>();
 
-  /** The kind of the run's end; empty while it is open. */
-  String end = "";
+  /**
+   * How the run has ended, if it has.
+   *
+   * @param trace the stack trace of its failure, or its result
+   * @param duringEffect whether a side effect may have been in flight
+   */
+  record End(RunStatus status, String trace, boolean duringEffect) {}
 
-  String endValue = "";
-  boolean endedDuringEffect;
+  End end = new End(RunStatus.RUNNING, "", false);
 
   /** The position that keeps all steps and all entries of the main branch. */
   long lastPosition;
@@ -196,9 +206,8 @@ final class RestartJournal {
     }
     switch (entry.kind()) {
       case "completed", "failed", "cancelled", "terminated", "timed-out", "continued-as-new" -> {
-        end = entry.kind();
-        endValue = entry.value();
-        endedDuringEffect = facts.getEffectInFlight();
+        String status = entry.kind().toUpperCase(Locale.ROOT).replace('-', '_');
+        end = new End(RunStatus.valueOf(status), entry.value(), facts.getEffectInFlight());
         return;
       }
       case "effect", "child-start", "signal-sent", "cancel-sent" -> {
@@ -262,14 +271,13 @@ final class RestartJournal {
   }
 
   private void addStep(Step step, String value) {
-    if (step.kind.equals("child-start")) {
+    if (step.isChild()) {
       children.put(step.name, step);
     } else if (step.kind.equals("effect") && !HistoryFacts.isSuccess(step.facts)) {
       step.state = State.FAILED;
       step.unsettled = !step.facts.getRejected();
       boolean unknown = step.facts.getResult() == RestartFacts.Result.RESULT_UNKNOWN;
-      // A wrapper may name the timeout only in its message, which a node may be unable to decrypt.
-      step.mayHaveSucceeded = unknown || value.contains("TimeoutException");
+      step.mayHaveSucceeded = unknown || step.facts.getTimedOut();
       // Without the key, only the stack frames of a failure are legible.
       step.failure =
           unknown
@@ -352,13 +360,17 @@ final class RestartJournal {
 
   /** Whether a step has succeeded, or may have, and was not undone. */
   boolean mayHaveLeftEffects() {
-    return endedDuringEffect
+    return end.duringEffect
         || interrupted.stream().anyMatch(effect -> effect.mayHaveSucceeded)
         || steps.stream().anyMatch(step -> step.state == State.DONE || step.mayHaveSucceeded);
   }
 
+  RunStatus status() {
+    return end.status;
+  }
+
   boolean endsWithException() {
-    return EXCEPTIONAL_ENDS.contains(end);
+    return EXCEPTIONAL_ENDS.contains(end.status);
   }
 
   /** Whether a step compensates for what happened at a position, or for the whole run. */
@@ -404,10 +416,23 @@ final class RestartJournal {
         .filter(
             step ->
                 start != null
-                    && step.kind.equals("child-start")
+                    && step.isChild()
                     && !step.name.equals(child)
                     && (step.childFailedAt == 0 || step.childFailedAt >= start.position))
         .map(step -> step.name);
+  }
+
+  boolean hasSleepingCompensation() {
+    return !compensationTimers.isEmpty();
+  }
+
+  /** Returns the position of the last received message of a cooperative run; 0 if there is none. */
+  long lastMessage() {
+    return messages.keySet().stream()
+        .map(RestartJournal::path)
+        .mapToLong(handler -> handler[handler.length - 2])
+        .max()
+        .orElse(0);
   }
 
   boolean mentionsChild(String id) {

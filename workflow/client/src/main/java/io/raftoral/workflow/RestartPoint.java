@@ -43,7 +43,7 @@ final class RestartPoint {
   private RestartPoint(RestartJournal journal, boolean blocked) {
     this.journal = journal;
     steps = journal.steps;
-    failed = blocked || journal.end.equals("failed");
+    failed = blocked || journal.status() == RunStatus.FAILED;
     lastProgress = last(Step::isProgress).map(step -> step.position).orElse(0L);
     cause =
         steps.reversed().stream()
@@ -156,7 +156,7 @@ final class RestartPoint {
             && (hasWarning(client, id, run.run(), RunWarning.OUTCOME_UNKNOWN)
                 || last(step ->
                         step.position > position
-                            && step.kind.equals("child-start")
+                            && step.isChild()
                             && hasWarning(client, step.name, 0, RunWarning.OUTCOME_UNKNOWN))
                     .isPresent());
     if (mayHaveOutlastedCompensation) {
@@ -207,7 +207,7 @@ final class RestartPoint {
               "the suggested restart of workflow \"{}\" repeats compensated steps, assuming that {}. If not, pass a position that keeps them",
               id,
               String.join(", and ", undone));
-    } else if (cause == null && journal.end.equals("completed")) {
+    } else if (cause == null && journal.status() == RunStatus.COMPLETED) {
       last(step -> step.state == State.FAILED)
           .ifPresent(
               step ->
@@ -241,8 +241,12 @@ final class RestartPoint {
         point.doubt(false, point.doubtfulStep() + " may have succeeded, and would get a new key");
       }
       point.checkChildren(client);
+      if (point.doubt.isEmpty()) {
+        OpenAncestors.findRefusal(client, run, point.cause.unsettled)
+            .ifPresent(refusal -> point.doubt(true, refusal));
+      }
       point.checkParent(client, run, true);
-      // A failed refund is still owed, whatever the ancestors have done since.
+      // A failed refund is still owed, whatever finished ancestors have done since.
       if (!point.cause.facts.hasCompensation()) {
         point.checkAncestors(client, run, onWarning);
       }
@@ -266,7 +270,7 @@ final class RestartPoint {
             .min()
             .orElse(0);
     if (before == 0
-        || journal.endedDuringEffect
+        || journal.end.duringEffect()
         || journal.lastDoubtfulCancel > before
         || Stream.concat(steps.stream(), journal.interrupted.stream())
             .anyMatch(step -> step.position > before || (step.retrying && step.next == null))) {
@@ -274,7 +278,7 @@ final class RestartPoint {
     }
     List<String> repairs =
         steps.stream()
-            .filter(step -> step.kind.equals("child-start"))
+            .filter(step -> step.isChild())
             .filter(step -> journal.childEnds.getOrDefault(step.name, Long.MAX_VALUE) > before)
             .map(step -> repairOf(client, step.name))
             .filter(repair -> !repair.isEmpty())
@@ -290,7 +294,11 @@ final class RestartPoint {
 
   private static String repairOf(RaftoralClient client, String id) {
     RunDescription child = RestartAncestors.describeIfRetained(client, id, 0);
-    return switch (child == null ? RunStatus.COMPLETED : child.summary().status()) {
+    // Without a parent, it is a client's run that has reused the child's ID.
+    if (child == null || child.parent().isEmpty()) {
+      return "";
+    }
+    return switch (child.summary().status()) {
       case FAILED, TIMED_OUT -> "use retryStep on child \"" + id + "\", then ";
       case CANCELLED, TERMINATED -> "restart child \"" + id + "\", then ";
       default -> "";
@@ -343,7 +351,7 @@ final class RestartPoint {
       return false;
     }
     boolean endsWithException = journal.endsWithException();
-    if (step.retrying && !failed && !journal.end.equals("completed")) {
+    if (step.retrying && !failed && journal.status() != RunStatus.COMPLETED) {
       // A branch that has ended in an open run has lost a race.
       return (endsWithException
               || (step.next == null && !journal.branchFailed.containsKey(step.branch)))
@@ -361,7 +369,7 @@ final class RestartPoint {
   private boolean hasEndedRun(Step step) {
     return journal.endsWithException()
         && !step.failure.isEmpty()
-        && step.failure.stream().allMatch(journal.endValue::contains);
+        && step.failure.stream().allMatch(journal.end.trace()::contains);
   }
 
   private void moveBeforeSagas() {
@@ -393,7 +401,7 @@ final class RestartPoint {
   }
 
   private void checkSteps() {
-    if (journal.end.equals("cancelled")
+    if (journal.status() == RunStatus.CANCELLED
         && journal.lastCancel > 0
         && journal.lastCancel <= position) {
       doubt(false, "the cancellation at position " + journal.lastCancel + " would end it again");
@@ -424,7 +432,7 @@ final class RestartPoint {
   }
 
   private void checkInterruptedEffects() {
-    if (journal.endedDuringEffect) {
+    if (journal.end.duringEffect()) {
       doubt(false, "an effect may have been in flight when the run ended, and would get a new key");
     }
     for (Step effect : journal.interrupted) {
@@ -448,9 +456,9 @@ final class RestartPoint {
     // The code may have replaced the exception, but has not continued.
     boolean isLast =
         cause == null && Math.max(lastProgress, journal.lastWait) <= child.childFailedAt;
-    return journal.end.equals("failed")
+    return journal.status() == RunStatus.FAILED
         && child.childFailedAt > 0
-        && (isLast || journal.endValue.contains("child workflow \"" + child.name + "\""));
+        && (isLast || journal.end.trace().contains("child workflow \"" + child.name + "\""));
   }
 
   /** A compensation without a successful step of its own may be meant for the preceding one. */
@@ -490,11 +498,11 @@ final class RestartPoint {
   /** A compensation that starts a child has undone its step only once that child has completed. */
   private void checkCompensatingChildren(RaftoralClient client) {
     for (Step step : steps) {
-      if (step.kind.equals("child-start")
+      if (step.isChild()
           && step.state == State.COMPENSATION
           && step.position > position
           && (step.childFailedAt > 0 || !journal.childEnds.containsKey(step.name))
-          && !readIfRetained(client, step.name).end.equals("completed")) {
+          && readChild(client, step.name).status() != RunStatus.COMPLETED) {
         doubt(true, "the compensation " + step + " has not completed");
         if (step.target != null && step.target.state == State.UNDONE) {
           step.target.state = State.DONE;
@@ -507,29 +515,29 @@ final class RestartPoint {
   private void checkChildren(RaftoralClient client) {
     boolean cancelsChildren =
         journal.endsWithException()
-            && (!journal.end.equals("cancelled") || position < journal.lastPosition);
-    boolean terminated = journal.end.equals("terminated");
+            && (journal.status() != RunStatus.CANCELLED || position < journal.lastPosition);
+    boolean terminated = journal.status() == RunStatus.TERMINATED;
     for (Step step : steps) {
       boolean kept = step.position <= position;
       boolean open = journal.childEnds.getOrDefault(step.name, Long.MAX_VALUE) > position;
-      if (!step.kind.equals("child-start")
+      if (!step.isChild()
           || step.state != State.DONE
           || !(kept ? open && (cancelsChildren || terminated) : movedBeforeSaga)) {
         continue;
       }
-      RestartJournal child = readIfRetained(client, step.name);
+      RestartJournal child = readChild(client, step.name);
       boolean compensated = child.steps.stream().anyMatch(each -> each.facts.hasCompensation());
-      if (kept && child.end.equals("terminated")) {
+      if (kept && child.status() == RunStatus.TERMINATED) {
         doubt(false, step + " would be kept, although that child was terminated");
       } else if (kept
           && cancelsChildren
-          && (child.end.equals("cancelled")
-              || (child.end.isEmpty() && step.facts.getCancelledWithParent()))) {
+          && (child.status() == RunStatus.CANCELLED
+              || (!child.status().ended() && step.facts.getCancelledWithParent()))) {
         doubt(compensated, step + " would be kept, although that child was cancelled");
       } else if (!kept
           && child.endsWithException()
           && !child.mayHaveLeftEffects()
-          && client.describe(step.name).previous() == 0) {
+          && isOnlyRunOfChild(client.describe(step.name))) {
         step.unsettled =
             child.lastDoubtfulCancel > 0
                 || child.steps.stream()
@@ -537,6 +545,10 @@ final class RestartPoint {
         step.state = State.UNDONE;
       }
     }
+  }
+
+  private static boolean isOnlyRunOfChild(RunDescription run) {
+    return run.previous() == 0 && !run.parent().isEmpty();
   }
 
   private void checkAncestors(
@@ -551,10 +563,12 @@ final class RestartPoint {
   }
 
   private void checkParent(RaftoralClient client, RunDescription run, boolean keepsKeys) {
-    if (run.parent().isEmpty() || journal.end.isEmpty() || journal.end.equals("completed")) {
+    if (run.parent().isEmpty()
+        || !journal.status().ended()
+        || journal.status() == RunStatus.COMPLETED) {
       return;
     }
-    RestartJournal parent = readIfRetained(client, run.parent());
+    RestartJournal parent = RestartJournal.readIfRetained(client, run.parent(), 0);
     String id = run.summary().workflowId();
     long end = parent.childEnds.getOrDefault(id, Long.MAX_VALUE);
     for (Step step : parent.steps) {
@@ -581,7 +595,7 @@ final class RestartPoint {
     if (starter != null && starter.successor() != 0) {
       RestartJournal parent = RestartJournal.readIfRetained(client, run.parent(), starter.run());
       if (parent.startsChild(run.summary().workflowId())
-          && !Set.of("completed", "continued-as-new").contains(parent.end)) {
+          && !Set.of(RunStatus.COMPLETED, RunStatus.CONTINUED_AS_NEW).contains(parent.status())) {
         doubt(
             parent.steps.stream().anyMatch(step -> step.facts.hasCompensation()),
             "its parent \"" + run.parent() + "\" was restarted, and may start it again");
@@ -589,8 +603,19 @@ final class RestartPoint {
     }
   }
 
-  private static RestartJournal readIfRetained(RaftoralClient client, String id) {
-    return RestartJournal.readIfRetained(client, id, 0);
+  /** Skips the runs with which clients have reused the child's ID. */
+  private static RestartJournal readChild(RaftoralClient client, String id) {
+    RunDescription latest = RestartAncestors.describeIfRetained(client, id, 0);
+    long run =
+        latest == null || !latest.parent().isEmpty()
+            ? 0
+            : client.stream(RunFilter.ALL.withWorkflowId(id)).toList().reversed().stream()
+                .map(each -> RestartAncestors.describeIfRetained(client, id, each.run()))
+                .filter(each -> each != null && !each.parent().isEmpty())
+                .mapToLong(each -> each.summary().run())
+                .findFirst()
+                .orElse(0);
+    return RestartJournal.readIfRetained(client, id, run);
   }
 
   /** Without {@code evidence} of a wrong result, an edition 1 run keeps its released position. */

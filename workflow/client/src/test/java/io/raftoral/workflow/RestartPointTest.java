@@ -87,6 +87,20 @@ class RestartPointTest {
   }
 
   @Test
+  void aTimeoutIsReadFromTheTextOnlyIfTheNodeHasNotDecided() {
+    String text = "java.lang.IllegalStateException: SocketTimeoutException";
+    RestartFacts.Builder facts = RestartFacts.newBuilder();
+
+    assertThat(HistoryFacts.of("1", text, Map.of()).getTimedOut()).isTrue();
+    assertThat(
+            HistoryFacts.of("1", text, Map.of("1", facts.setTimedOut(false).build())).getTimedOut())
+        .isFalse();
+    assertThat(
+            HistoryFacts.of("1", "x", Map.of("1", facts.setTimedOut(true).build())).getTimedOut())
+        .isTrue();
+  }
+
+  @Test
   void anOpenRunKeepsItsWholeJournal() {
     assertThat(of(entry("assign", "cents", "5"), entry("effect", "charge", "null"))).isEqualTo(2);
     assertThat(of()).isZero();

@@ -77,6 +77,18 @@ class StepRoutesTest {
     }
   }
 
+  @DistributedWorkflow(edition = 3)
+  public static class Reorder {
+    public String run(String kind) {
+      try {
+        return Workflow.startChild(Order::run, "item", kind).result();
+      } catch (WorkflowFailedException _) {
+        Workflow.sleep(Duration.ofDays(1));
+        return Workflow.startChild(Order::run, "again", kind).result();
+      }
+    }
+  }
+
   private final Set<String> keys = ConcurrentHashMap.newKeySet();
   private volatile boolean down = true;
   private TestConsole console;
@@ -98,6 +110,7 @@ class StepRoutesTest {
             .peers("n1=127.0.0.1:0")
             .dataDir(data)
             .register(Order.class, (Bank) this::book)
+            .register(Reorder.class)
             .start();
     console = TestConsole.beside(node, node.client());
   }
@@ -159,6 +172,26 @@ class StepRoutesTest {
       }
       assertThat(keys).hasSize(3);
       awaitWaiting();
+    }
+  }
+
+  @Test
+  void everyRetryOfAChildWhoseOpenParentHasReceivedTheFailureIsRefused() {
+    String advice = "To finish the work, terminate";
+    try (Worker _ = node.client().worker().handle(DEBIT, (_, call) -> book(call)).start()) {
+      var _ = node.client().start(Reorder::run, "order", "failing task");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () ->
+                  node.client().describe("order").activities().stream()
+                      .anyMatch(activity -> activity.kind().equals("timer")));
+
+      for (String query : List.of("?dryRun=true", "")) {
+        assertThat(console.post("/runs/item/retry-step" + query, null).json().toString())
+            .contains("BAD_REQUEST", advice);
+      }
+      assertThat(retryInBatch(false, "REFUSED")).contains(advice);
     }
   }
 

@@ -10,6 +10,9 @@ public interface HistoryFacts {
   /** The key of the facts about the run itself, on the first page. */
   String WHOLE_RUN = "";
 
+  /** The part that the names of all timeouts' exception classes have in common. */
+  String TIMEOUT = "TimeoutException";
+
   /** Keyed by branch label and position. Nodes of release 0.5.0 and older send none. */
   Map<String, RestartFacts> restartFacts();
 
@@ -20,12 +23,21 @@ public interface HistoryFacts {
         .getInheritedKeysList();
   }
 
-  /** Returns an entry's facts. Nodes older than 0.8.0 send its result only as display text. */
+  /**
+   * Returns an entry's facts, and derives the missing ones from its display text. Nodes send the
+   * result since release 0.8.0, and {@code timedOut} since 0.9.0, unless that depends on a message
+   * that only the client decrypts.
+   */
   static RestartFacts of(String location, String text, Map<String, RestartFacts> pageFacts) {
-    RestartFacts facts = pageFacts.getOrDefault(location, RestartFacts.getDefaultInstance());
-    return facts.getResult() == RestartFacts.Result.RESULT_UNSPECIFIED
-        ? facts.toBuilder().setResult(parseResult(text)).build()
-        : facts;
+    RestartFacts.Builder facts =
+        pageFacts.getOrDefault(location, RestartFacts.getDefaultInstance()).toBuilder();
+    if (facts.getResult() == RestartFacts.Result.RESULT_UNSPECIFIED) {
+      facts.setResult(parseResult(text));
+    }
+    if (facts.getResult() == RestartFacts.Result.RESULT_FAILURE && !facts.hasTimedOut()) {
+      facts.setTimedOut(text.contains(TIMEOUT));
+    }
+    return facts.build();
   }
 
   /** Whether an attempt, child, branch or update has returned a value. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The result of an operation: a value, a failure or an unknown outcome. */
@@ -97,6 +98,14 @@ public sealed interface Result {
       return text.endsWith(cause)
           ? text.substring(0, text.length() - cause.length()) + origin.cause.causes()
           : text + "; caused by " + origin.cause.causes();
+    }
+
+    /** Returns this failure, its causes and all their suppressed exceptions. */
+    public Stream<Failure> withCauses() {
+      return Stream.concat(
+          Stream.of(this),
+          Stream.concat(Stream.ofNullable(origin.cause), origin.suppressed.stream())
+              .flatMap(Failure::withCauses));
     }
 
     /** Formats this failure and its causes as a stack trace. */

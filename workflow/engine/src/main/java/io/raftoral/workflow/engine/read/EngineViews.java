@@ -426,12 +426,33 @@ public final class EngineViews {
       facts.setRejected(
           effect.failureKind() == FailedCall.Kind.KIND_REJECTED
               && entry.tag().notes().getInheritedKey().isEmpty());
+      if (effect.result() instanceof Result.Failure failure) {
+        setTimedOut(facts, failure);
+      }
       facts.setUnmarkedSagas(
           !info.has(RunFeature.COMPENSATION_MARKS)
               && (type == null || CodeAnalysis.of(type).mayCompensate()));
     }
     RestartFacts built = facts.build();
     return built.getSerializedSize() == 0 ? null : built;
+  }
+
+  /**
+   * A wrapper may name the timeout only in its message or its stack frames. If a message is
+   * encrypted, the fact is left to the client.
+   */
+  private static void setTimedOut(RestartFacts.Builder facts, Result.Failure failure) {
+    List<Result.Failure> chain = failure.withCauses().toList();
+    boolean timedOut =
+        chain.stream()
+            .flatMap(
+                each ->
+                    Stream.concat(
+                        Stream.of(each.type(), each.message()), each.origin().lines().stream()))
+            .anyMatch(part -> part.contains(HistoryFacts.TIMEOUT));
+    if (timedOut || chain.stream().noneMatch(each -> Envelopes.isEmbeddedIn(each.message()))) {
+      facts.setTimedOut(timedOut);
+    }
   }
 
   private static RestartFacts.Result resultOf(Outcome outcome) {

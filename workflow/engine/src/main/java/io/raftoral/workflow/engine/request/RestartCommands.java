@@ -7,6 +7,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RestartWarnings;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.replica.Reencryption;
@@ -175,6 +176,7 @@ final class RestartCommands {
 
   /** Restarts a failed run so that its failed steps keep their operation keys. */
   Command retry(Request.DecideStep request, Runs runs) {
+    checkParent(request);
     return restart(
         new Request.Restart(
             request.workflowId(),
@@ -186,6 +188,36 @@ final class RestartCommands {
             false),
         runs,
         (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
+  }
+
+  /** Repeats a check of the client, which may be older, or may have read the parent too early. */
+  private void checkParent(Request.DecideStep request) {
+    RunInfo child = reader.info(request.workflowId());
+    RunInfo parent = child == null ? null : reader.lineages().currentParent(child);
+    if (child == null
+        || parent == null
+        || !parent.has(EditionFeature.FINAL_CHILD_FAILURES)
+        || reader.status(parent).ended()
+        || reader.request(child, request.requestId()).known()) {
+      return;
+    }
+    byte[] cursor = {};
+    do {
+      StateReader.JournalPage page = reader.journalPage(parent, cursor, PAGE_SIZE);
+      for (StateReader.JournalPage.BranchEntry each : page.entries()) {
+        if (each.entry().outcome() instanceof Outcome.ChildEnded ended
+            && ended.name().equals(child.workflowId())) {
+          throw RequestErrors.badRequest(
+              RestartWarnings.notRetried(
+                  child.workflowId(),
+                  "its parent \""
+                      + parent.workflowId()
+                      + "\" has received the failure and is still open; for advice, try again with"
+                      + " a client of release 0.9.0 or later"));
+        }
+      }
+      cursor = page.next();
+    } while (cursor.length > 0);
   }
 
   Command restart(Request.Restart request, Runs runs) {
