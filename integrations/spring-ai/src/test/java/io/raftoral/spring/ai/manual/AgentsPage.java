@@ -12,6 +12,7 @@ import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +35,8 @@ interface AgentsPage {
     String refund(String order, int cents, String key);
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
+  @SideEffectDefaults(timeout = "10s")
   public class SupportAgent {
     private final ChatClient chat;
     private final Shop shop;
@@ -78,7 +80,7 @@ interface AgentsPage {
     return answer;
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   public class Talk {
     private static final String ID = "talk";
     private final ChatClient chat;
@@ -108,7 +110,7 @@ interface AgentsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Painter {
     public String run(String photo) {
       return photo;
