@@ -22,11 +22,12 @@
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <!-- Only for SimulatedCluster, whose users already have JUnit. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>compile</scope><optional>true</optional></dependency>
+    <!-- Only for the arbitrary of FaultPlan, which jqwik itself loads. -->
+    <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>compile</scope><optional>true</optional></dependency>
     <!-- The proxy that injects network faults on real sockets. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-observation</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>
@@ -51,8 +52,8 @@
             <id>clients</id>
             <phase>compile</phase>
             <configuration>
-              <includes><include>io/raftoral/simulation/junit/*.java</include></includes>
-              <excludes><exclude>io/raftoral/simulation/junit/TestEffect.java</exclude><exclude>io/raftoral/simulation/junit/SimulatedCall.java</exclude></excludes>
+              <includes><include>io/raftoral/simulation/junit/*.java</include><include>io/raftoral/simulation/jqwik/*.java</include></includes>
+              <excludes><exclude>io/raftoral/simulation/junit/TestEffect.java</exclude><exclude>io/raftoral/simulation/junit/SimulatedCall.java</exclude><exclude>io/raftoral/simulation/junit/PlanExecution.java</exclude></excludes>
             </configuration>
           </execution>
         </executions>

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +54,10 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
   /** Whether lines are written synchronously, on the calling thread. */
   private static volatile boolean synchronous;
 
+  /** Whether a simulation has muted this thread. The threads that it starts share the flag. */
+  private static final InheritableThreadLocal<@Nullable AtomicBoolean> MUTED =
+      new InheritableThreadLocal<>();
+
   private final transient Logger target;
 
   /** Writes to {@code target}. */
@@ -77,6 +82,26 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
    */
   public static void writeAtOnce() {
     synchronous = true;
+  }
+
+  /**
+   * Discards the lines of the calling thread, and of the threads that it starts, until the returned
+   * action runs. Only for simulations: it has no effect before {@link #writeAtOnce}.
+   */
+  public static Runnable mute() {
+    AtomicBoolean outer = MUTED.get();
+    AtomicBoolean muted = new AtomicBoolean(true);
+    MUTED.set(muted);
+    return () -> {
+      muted.set(false);
+      MUTED.set(outer);
+    };
+  }
+
+  /** Whether the calling thread is {@linkplain #mute muted}. */
+  public static boolean isMuted() {
+    AtomicBoolean muted = synchronous ? MUTED.get() : null;
+    return muted != null && muted.get();
   }
 
   /** Returns how many lines this process has dropped. */
@@ -141,7 +166,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
 
   private void submit(
       Level level, String message, @Nullable Throwable thrown, Object... arguments) {
-    if (!isEnabled(level)) {
+    if (!isEnabled(level) || isMuted()) {
       return;
     }
     List<Object> values = new ArrayList<>();

@@ -323,7 +323,8 @@ public record RaftoralProperties(
       @DefaultValue("40s") Duration keptFor,
       @DefaultValue("0s") Duration longSleep) {
 
-    QueueLimits limits() {
+    /** Returns these settings as the limits of a queue. */
+    public QueueLimits limits() {
       QueueLimits limits =
           QueueLimits.atMost(running)
               .withRunningPerKey(runningPerKey)

@@ -1,5 +1,6 @@
 package io.raftoral.simulation.cluster;
 
+import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.workflow.EngineMachine;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.engine.WorkflowEngine;
@@ -95,6 +96,34 @@ public final class ClusterControl {
   /** Adds a delay to each sync of a node's log. */
   public void slowDisk(int node, long syncMs) {
     cluster.node(node).disk.slowDown(syncMs * 1_000_000);
+  }
+
+  /** Injects a fault now. It ends by itself. */
+  public void inject(Fault fault) {
+    cluster.inject(fault);
+  }
+
+  /** Whether the other nodes can replace this node's data. */
+  public boolean mayLoseData(int node) {
+    return cluster.mayLoseData(node);
+  }
+
+  /** Returns the node whose current process has this runtime, or 0. */
+  public int nodeOf(SimRuntime runtime) {
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      EngineMachine machine = machine(id);
+      if (machine != null && machine.runtime().equals(runtime)) {
+        return id;
+      }
+    }
+    return 0;
+  }
+
+  /** Sets all wall clocks, before the nodes start. */
+  public void setClocks(long nowMs) {
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      cluster.node(id).clock.jump(nowMs - nowMs(id));
+    }
   }
 
   /** Restores all links. */

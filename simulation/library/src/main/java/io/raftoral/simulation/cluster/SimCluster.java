@@ -284,10 +284,14 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   @Override
   public void isolateNode(int node, long durationMs) {
     Fault.Target target = new Fault.Target(Fault.Target.Kind.NODE, node);
-    new FaultInjector(this, world)
-        .inject(
-            new Fault.Partition(
-                world.nowNanos() / 1_000_000, durationMs, Fault.Cut.ISOLATE, target, 0));
+    inject(
+        new Fault.Partition(
+            world.nowNanos() / 1_000_000, durationMs, Fault.Cut.ISOLATE, target, 0));
+  }
+
+  /** Injects a fault that is not in the plan. */
+  void inject(Fault fault) {
+    new FaultInjector(this, world).inject(fault);
   }
 
   @Override

@@ -66,6 +66,10 @@ final class OperatorWaits implements WorkflowInterceptor {
     deployed.stream()
         .filter(type -> EditionFeature.SAFE_STEP_DEFAULTS.isIn(type.edition()))
         .forEach(type -> types.add(type.name()));
+    return hasEdition3();
+  }
+
+  boolean hasEdition3() {
     return !types.isEmpty();
   }
 

@@ -1,5 +1,6 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.driver.GroupConfig;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Violation;
@@ -7,6 +8,8 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.cluster.SimCluster;
+import io.raftoral.simulation.faults.FaultList;
+import io.raftoral.simulation.faults.FaultTimeline;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.Knobs;
 import io.raftoral.simulation.plan.SimPlan.Workload;
@@ -56,6 +59,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * The running state of a {@link VirtualCluster}, from when it is opened until it is closed. Only
@@ -65,6 +69,8 @@ import org.jspecify.annotations.Nullable;
  * the virtual time that drives Raft ticks, disks and the network.
  */
 final class Session {
+  private static final Logger LOG = QueuedLog.of(Session.class);
+
   /** Matches the problems that a test's codec, payload store or {@code suspendOn} causes. */
   private static final Pattern EXPECTED_BLOCK =
       Pattern.compile(
@@ -143,6 +149,12 @@ final class Session {
   private final SimulatedWorkers workers;
   private final ExternalCalls externalCalls;
 
+  // Null without a fault plan.
+
+  private final @Nullable PlanExecution faults;
+  private final @Nullable StepRecorder stepRecorder;
+  private final @Nullable FaultTimeline timeline;
+
   /** For each deployment, newest first, the types that its nodes had before. */
   private final Deque<Map<Integer, List<WorkflowType<?, ?>>>> rollbacks = new ArrayDeque<>();
 
@@ -153,9 +165,16 @@ final class Session {
   private int pauseAfterSkips = SKIPS_BEFORE_FIRST_PAUSE;
   private long pausedUntilNanos;
 
-  Session(SimulatedCluster.Builder settings, int snapshotEntries, Envelopes envelopes) {
+  /** A fault plan, and the timeline that records its execution. */
+  record Planned(FaultList faults, FaultTimeline timeline) {}
+
+  Session(
+      SimulatedCluster.Builder settings,
+      int snapshotEntries,
+      Envelopes envelopes,
+      @Nullable Planned planned) {
     size = settings.nodes;
-    long seed = settings.seed;
+    long seed = settings.seed + (planned == null ? 0 : planned.faults.seed());
     this.envelopes = envelopes;
     world = new World(seed);
     externalCalls = new ExternalCalls(world, this::nowMs);
@@ -189,6 +208,19 @@ final class Session {
     userErrors = new UserErrors(control, settings.types);
     operatorWaits = new OperatorWaits(control, envelopes);
     workers = new SimulatedWorkers(this, world, settings.threads, envelopes);
+    if (planned == null) {
+      faults = null;
+      stepRecorder = null;
+      timeline = null;
+    } else {
+      timeline = planned.timeline;
+      faults = new PlanExecution(planned.faults, world, control, planned.timeline);
+      stepRecorder = new StepRecorder(planned.timeline, faults::onCommit);
+      externalCalls.disturbWith(faults::onCall);
+    }
+    if (settings.start != null) {
+      control.setClocks(settings.start.toEpochMilli());
+    }
     settings.beforeStart.accept(cluster);
     cluster.start();
     await("a leader", () -> control.active() != 0);
@@ -200,6 +232,26 @@ final class Session {
                 .allMatch(node -> engine(node).views().format() == setup.initialFormat));
     if (setup.everyNode && !runFor(WAIT_TIMEOUT, this::areSlotsDistributed)) {
       throw new AssertionError("the nodes do not share the workflows" + cluster.describeNodes());
+    }
+  }
+
+  /** Starts the timeline, and lets the plan's faults fire. */
+  void startFaults() {
+    if (faults != null && timeline != null) {
+      timeline.start(this::nowMs);
+      faults.setArmed(true);
+    }
+  }
+
+  /** Returns null if the session has no fault plan. */
+  @Nullable PlanExecution faults() {
+    return faults;
+  }
+
+  /** Waits until the node faults that the plan has begun are over. */
+  void awaitHealing() {
+    if (faults != null) {
+      runFor(WAIT_TIMEOUT, faults.nodeFaults()::isHealed);
     }
   }
 
@@ -248,6 +300,12 @@ final class Session {
   }
 
   private void restartWith(int node, List<WorkflowType<?, ?>> types) {
+    if (faults != null) {
+      // A node that is down could not flush its state.
+      faults.setArmed(false);
+      faults.nodeFaults().keepDisks();
+      awaitHealing();
+    }
     flushState(node);
     setup.deployed.put(node, types);
     userErrors.deployed(types);
@@ -260,6 +318,9 @@ final class Session {
         () ->
             IntStream.rangeClosed(1, size)
                 .allMatch(each -> !isConnected(each) || applied(each) >= end));
+    if (faults != null) {
+      faults.setArmed(true);
+    }
   }
 
   /**
@@ -438,8 +499,31 @@ final class Session {
         () -> "workflow " + workflowId + " has not ended",
         () -> userErrors.unfinished(workflowId),
         done);
-    // Otherwise a test would check its fake service before an interrupted call has taken effect.
+    awaitLateCalls();
+  }
+
+  /** Keeps a test from checking its fake service before an interrupted call has taken effect. */
+  private void awaitLateCalls() {
+    if (faults != null && callers.isCalledFromEffect()) {
+      // The plan's delays would make this step time out too.
+      return;
+    }
+    // A paused node interrupts its steps only when it resumes.
+    awaitHealing();
     awaitUntil(externalCalls.lastInterruptedDueMs(), () -> false);
+  }
+
+  /** Called when a wait with a timeout has got a run's result. */
+  void onResultInTime(String workflowId) {
+    if (faults != null || operatorWaits.hasEdition3()) {
+      awaitLateCalls();
+    } else if (externalCalls.lastInterruptedDueMs() > nowMs()) {
+      // A released test may inspect its fake service before the call takes effect.
+      LOG.warn(
+          "workflow {} has ended, but a simulated call of an interrupted step is still in flight;"
+              + " result() without a timeout waits for it, and so does edition 3",
+          workflowId);
+    }
   }
 
   /** Advances time until the external calls that are now in flight have taken effect. */
@@ -477,6 +561,9 @@ final class Session {
 
   /** Advances wall-clock time. */
   void advance(Duration duration) {
+    if (duration.isNegative()) {
+      LOG.warn("advance({}) has no effect, because virtual time cannot go back", duration);
+    }
     awaitUntil(nowMs() + duration.toMillis(), () -> false);
   }
 
@@ -518,7 +605,9 @@ final class Session {
     }
     boolean isOutage =
         world.nowNanos() - lastQuorumNanos > OUTAGE_BEFORE_SKIP_NANOS && !control.hasQuorum();
-    if (isOutage || control.isIdle()) {
+    // A skip would stretch a fault of two seconds over the next timer, which may be a month away.
+    boolean isHealed = faults == null || faults.nodeFaults().isHealed();
+    if (isHealed && (isOutage || control.isIdle())) {
       long alarm = isOutage ? -1 : control.nextAlarmNanos();
       long maxSkipNanos =
           untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
@@ -575,6 +664,9 @@ final class Session {
       control.kill(nodeToKill);
       world.after(DOWN_NANOS, nodeToKill, EventKind.PROCESS, () -> control.restart(nodeToKill));
     }
+    if (faults != null) {
+      faults.injectDueFaults();
+    }
     externalCalls.processDue();
     callers.wakeWaiters();
     check();
@@ -590,6 +682,9 @@ final class Session {
    * fires no timer and starts no new side effect.
    */
   void end() {
+    if (faults != null) {
+      faults.setArmed(false);
+    }
     control.stopTimersAndEffects();
     awaitShadows();
     userErrors.reportDeferredDivergence();
@@ -635,6 +730,10 @@ final class Session {
     private final IdentityHashMap<WorkflowType<?, ?>, Integer> fingerprints =
         new IdentityHashMap<>();
 
+    /** The runtime of each node's latest process. */
+    private final Map<Integer, SimRuntime> processes = new HashMap<>();
+
+    private final ProcessTypes processTypes;
     private final List<WorkflowInterceptor> interceptors;
     private final NodeListener listener;
     private final EngineThreads.Kind threads;
@@ -652,6 +751,7 @@ final class Session {
 
     private Setup(SimulatedCluster.Builder settings, long electionMs, Envelopes envelopes) {
       types = forEveryNode(settings.types).toList();
+      processTypes = settings.processTypes;
       interceptors = settings.interceptors;
       listener = settings.listener;
       threads = settings.threads;
@@ -691,7 +791,12 @@ final class Session {
 
     @Override
     public int fingerprint(int node, WorkflowType<?, ?> type) {
-      return fingerprints.getOrDefault(type, 1);
+      // A process may have its own copy of the deployed type.
+      return typesOf(node).stream()
+          .filter(each -> each.name().equals(type.name()) && each.version() == type.version())
+          .findFirst()
+          .map(fingerprints::get)
+          .orElse(1);
     }
 
     private List<WorkflowType<?, ?>> typesOf(int node) {
@@ -703,6 +808,9 @@ final class Session {
       List<WorkflowInterceptor> allInterceptors = new ArrayList<>(interceptors);
       if (operatorWaits.watches(typesOf(node))) {
         allInterceptors.add(operatorWaits);
+      }
+      if (stepRecorder != null) {
+        allInterceptors.add(stepRecorder);
       }
       EngineConfig config =
           engineConfig.apply(
@@ -719,7 +827,17 @@ final class Session {
     @Override
     public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
       runtime.connectTo(externalCalls);
-      return typesOf(node);
+      processes.put(node, runtime);
+      return typesOf(node).stream()
+          .<WorkflowType<?, ?>>map(type -> processTypes.in(runtime, type))
+          .toList();
+    }
+
+    @Override
+    public void died(int node) {
+      if (faults != null) {
+        externalCalls.abandonCallsOf(Objects.requireNonNull(processes.get(node)));
+      }
     }
 
     @Override
@@ -751,6 +869,9 @@ final class Session {
     public void atEffect(
         int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean bodyReturned) {
       effectCrashes.at(node, runtime, effect, bodyReturned);
+      if (faults != null) {
+        faults.atStep(node, runtime, effect.name(), bodyReturned);
+      }
     }
 
     @Override
@@ -759,6 +880,9 @@ final class Session {
       effectCrashes.written(node, key, value);
       if (value != null) {
         operatorWaits.recordWritten(key, value);
+      }
+      if (stepRecorder != null && value != null) {
+        stepRecorder.recordWritten(node, key, value);
       }
       if (effectArguments != null && value != null) {
         effectArguments.recordWritten(key, value);
@@ -782,6 +906,9 @@ final class Session {
 
         @Override
         public void activated(String name, long term) {
+          if (timeline != null) {
+            timeline.add(node, FaultTimeline.EventType.LEADER, "becomes leader");
+          }
           listener.activated(name, term);
         }
 

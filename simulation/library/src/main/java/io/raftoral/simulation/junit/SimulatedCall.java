@@ -6,6 +6,7 @@ import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -30,6 +31,11 @@ import org.jspecify.annotations.Nullable;
  * timeout also waits for the requests of interrupted callers, and {@link EveryStep} waits for all
  * requests before its check. An {@link AssertionError} that no caller receives fails the test when
  * the cluster closes.
+ *
+ * <p>A {@link FaultPlan} may delay a call, lose its reply, or fail it with a {@link
+ * ConnectException} before the request is sent. Under a plan, waiting for a result also waits for
+ * the requests of crashed callers. Under a plan or with edition 3 workflows, a wait that has a
+ * timeout does the same once the run has ended.
  *
  * <p>Outside the side effects and tasks of a simulated cluster, for example in a {@link
  * TestEffect}, a call takes no time. Instances are immutable.
@@ -86,22 +92,27 @@ public final class SimulatedCall {
     FutureTask<T> reply = new FutureTask<>(inCurrentEffect(request));
     SimRuntime runtime = SimRuntime.ofEffect();
     ExternalCalls calls = runtime == null ? null : runtime.externalCalls();
+    ExternalCalls.Disturbance fault = ExternalCalls.Disturbance.NONE;
     try {
       if (runtime == null || calls == null) {
         reply.run();
       } else {
-        calls.call(runtime, latencyMs, reply);
+        fault = calls.call(runtime, latencyMs, reply);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new UncheckedIOException(
           new InterruptedIOException("the simulated call was interrupted"));
     }
+    if (fault.cannotConnect()) {
+      throw new UncheckedIOException(
+          new ConnectException("Connection refused: the fault plan has failed the simulated call"));
+    }
     Throwable failure = reply.state() == Future.State.FAILED ? reply.exceptionNow() : null;
     if (failure instanceof Error error) {
       throw error;
     }
-    if (losesReply) {
+    if (losesReply || fault.losesReply()) {
       throw new UncheckedIOException(
           new SocketException("Connection reset: the simulated call lost its reply"));
     }

@@ -7,14 +7,19 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -66,10 +71,23 @@ public final class SimulatedCluster extends VirtualCluster
   }
 
   /**
+   * The requests and assertions of a test; see {@link Builder#run}.
+   *
+   * @param <E> the checked exception that the test may throw
+   */
+  @FunctionalInterface
+  public interface Workload<E extends Exception> {
+    /** Runs the test on an open cluster. */
+    void run(VirtualCluster cluster) throws E;
+  }
+
+  /**
    * A builder for a simulated cluster, obtained from {@link SimulatedCluster#of} or {@link
    * VirtualCluster#of}.
    */
   public static final class Builder {
+    private static final Instant LATEST_START = Instant.parse("9000-01-01T00:00:00Z");
+
     final int nodes;
     final List<WorkflowType<?, ?>> types = new ArrayList<>();
     long seed = 1;
@@ -83,6 +101,10 @@ public final class SimulatedCluster extends VirtualCluster
     @Nullable PayloadStore payloadStore;
     Runnable reset = () -> {};
     boolean failOnInPlaceMutation;
+    final ProcessTypes processTypes = new ProcessTypes();
+    final Map<String, QueueLimits> queues = new LinkedHashMap<>();
+    @Nullable Instant start;
+    @Nullable FaultPlan faults;
 
     // For Raftoral's own tests, which simulate older releases and restores.
     UnaryOperator<EngineConfig> engineConfig = config -> config;
@@ -111,10 +133,11 @@ public final class SimulatedCluster extends VirtualCluster
      * Registers a workflow class on every node. As in production, its bytecode is woven, and it is
      * rejected if it is not deterministic.
      *
-     * @param dependencies the arguments of its constructor
+     * @param dependencies the arguments of its constructor. All nodes share them, and they survive
+     *     crashes, except for a {@link ProcessLocal}
      */
     public Builder register(Class<?> workflow, Object... dependencies) {
-      add(WorkflowType.of(workflow, dependencies));
+      add(processTypes.register(workflow, dependencies));
       return this;
     }
 
@@ -134,6 +157,52 @@ public final class SimulatedCluster extends VirtualCluster
     public Builder seed(long newSeed) {
       seed = newSeed;
       return this;
+    }
+
+    /**
+     * Sets the virtual time at which the nodes start. The default is 2026-01-01T00:00:00Z. Opening
+     * the cluster takes about a second of virtual time.
+     *
+     * @throws IllegalArgumentException unless the time is after 1970 began, and before the year
+     *     9000
+     */
+    public Builder startingAt(Instant time) {
+      if (!time.isAfter(Instant.EPOCH) || !time.isBefore(LATEST_START)) {
+        throw new IllegalArgumentException(
+            "a simulated cluster starts between the years 1970 and 9000, not at " + time);
+      }
+      start = time;
+      return this;
+    }
+
+    /** Declares a queue whenever a cluster is opened, also by {@link EveryStep}. */
+    public Builder queue(String name, QueueLimits limits) {
+      queues.put(name, limits);
+      return this;
+    }
+
+    /**
+     * Sets the faults that {@link #run} injects. The clusters that {@link EveryStep} opens have
+     * only their own faults.
+     */
+    public Builder faults(FaultPlan plan) {
+      faults = Objects.requireNonNull(plan, "plan");
+      return this;
+    }
+
+    /**
+     * Opens a cluster, passes it to a test, and closes it.
+     *
+     * <p>Under a {@linkplain #faults plan}, Raftoral logs nothing. Calls of {@link
+     * VirtualCluster#client()} and of its handles may fail, whereas {@code cluster.start} and its
+     * handles retry. Waiting for a result also waits until the faults that have begun are over.
+     *
+     * @throws AssertionError if the test fails under a plan. The message has the plan, the steps
+     *     and faults in order, and the path of an HTML timeline in {@code target/fault-timelines},
+     *     or in Gradle's {@code build}. The test's own exception is the cause
+     */
+    public <E extends Exception> void run(Workload<E> test) throws E {
+      new VirtualCluster(this).run(test);
     }
 
     /** Sets a listener for events on all nodes. */

@@ -2,6 +2,7 @@ package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.workflow.SimWorker;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.client.Deadline;
@@ -32,35 +33,62 @@ final class SimulatedRequester implements Requester {
 
   private final VirtualCluster cluster;
 
+  /** Whether a fault plan may fail the requests. */
+  private final boolean mayFail;
+
   SimulatedRequester(VirtualCluster cluster) {
+    this(cluster, false);
+  }
+
+  SimulatedRequester(VirtualCluster cluster, boolean mayFail) {
     this.cluster = cluster;
+    this.mayFail = mayFail;
   }
 
   @Override
   public Answer ask(Request request, Deadline deadline) {
+    PlanExecution faults = cluster.session().faults();
     Answer response =
-        switch (request.plain()) {
-          case Request.Command command -> send(request, command);
-          case Request.Wait wait -> await(wait, deadline);
-          case Request.Read ignored -> read(request);
-          case Request.Replicas replicas when replicas.decision() == Decision.NONE -> read(request);
-          // Discovery works even if all nodes are down.
-          case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
-          default ->
-              throw new UnsupportedOperationException(
-                  "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
-        };
+        faults == null
+            ? exchange(request, deadline)
+            : faults.onRequest(request.plain(), mayFail, () -> exchange(request, deadline));
     if (response instanceof Answer.Refused refused) {
       throw refused.toException();
     }
     return response;
   }
 
+  private Answer exchange(Request request, Deadline deadline) {
+    return switch (request.plain()) {
+      case Request.Command command -> send(request, command);
+      case Request.Wait wait -> await(wait, deadline);
+      case Request.Read ignored -> read(request);
+      // The client asks this to explain a timeout, and must not wait for a quorum.
+      case Request.Replicas replicas when replicas.decision() == Decision.NONE ->
+          isBounded(deadline) && !cluster.session().control().hasQuorum()
+              ? new Answer.Refused(Answer.Refusal.UNAVAILABLE, "the cluster has no quorum")
+              : read(request);
+      // Discovery works even if all nodes are down.
+      case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
+      default ->
+          throw new UnsupportedOperationException(
+              "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
+    };
+  }
+
+  /** Whether the caller has set a timeout. */
+  private static boolean isBounded(Deadline deadline) {
+    return deadline.leftMs() <= DEFAULT_TIMEOUT.toMillis() / 2;
+  }
+
   /**
    * Sends a command to the leader, which routes it, and retries until there is a final response.
+   * After {@link Session#WAIT_TIMEOUT} it returns the last refusal, as a real client does at its
+   * timeout.
    */
   private Answer send(Request request, Request.Command command) {
     Session session = cluster.session();
+    long deadlineNanos = session.control().nowNanos() + Session.WAIT_TIMEOUT.toNanos();
     while (true) {
       if (RequestKind.isForOwner(command)) {
         // Fails the test if no node ever takes over.
@@ -80,6 +108,12 @@ final class SimulatedRequester implements Requester {
       if (isFinal(response)) {
         return response.join();
       }
+      if (session.control().nowNanos() > deadlineNanos && response.isDone()) {
+        if (response.isCompletedExceptionally()) {
+          throw (RefusedException) response.exceptionNow();
+        }
+        return response.join();
+      }
       session.runFor(RETRY_DELAY, () -> false);
     }
   }
@@ -96,7 +130,8 @@ final class SimulatedRequester implements Requester {
           case Request.Replicas replicas -> replicas.workflowId();
           default -> null;
         };
-    boolean retries = id == null || request.plain() instanceof Request.Query;
+    boolean retries =
+        id == null || session.faults() != null || request.plain() instanceof Request.Query;
     Duration limit =
         request.plain() instanceof Request.Query query && query.asksForPosition()
             ? BARRIER_TIMEOUT
@@ -123,7 +158,13 @@ final class SimulatedRequester implements Requester {
     // Rounded up to whole seconds, so that elapsed real time does not affect the run.
     long remainingMs = (deadline.leftMs() + 999) / 1_000 * 1_000;
     long untilMs = session.nowMs() + remainingMs;
+    boolean isBounded = isBounded(deadline);
     while (true) {
+      if (isBounded
+          && session.control().active() == 0
+          && !session.awaitUntil(untilMs, session.control()::hasQuorum)) {
+        return timedOut(wait);
+      }
       int node = session.awaitUpToDateLeader();
       CompletableFuture<Answer> served = serve(node, wait, DEFAULT_TIMEOUT);
       // Unlike a real client, a test may await a child or scheduled run that has yet to start.
@@ -133,7 +174,7 @@ final class SimulatedRequester implements Requester {
                   && refused.refusal() == Answer.Refusal.UNKNOWN_WORKFLOW
               ? cluster.engine(node).waits().await(wait)
               : served;
-      if (remainingMs > DEFAULT_TIMEOUT.toMillis() / 2) {
+      if (!isBounded) {
         BooleanSupplier stopCondition = () -> future.isDone() || session.control().active() != node;
         if (wait instanceof Request.AwaitEnd end) {
           session.awaitEnd(end.workflowId(), stopCondition);
@@ -146,6 +187,9 @@ final class SimulatedRequester implements Requester {
         session.awaitUntil(untilMs, () -> future.isDone() || session.control().active() != node);
       }
       if (isFinal(future)) {
+        if (isBounded && wait instanceof Request.AwaitEnd end) {
+          session.onResultInTime(end.workflowId());
+        }
         return future.join();
       }
       if (!future.cancel(false)) {

@@ -1,5 +1,6 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
@@ -22,14 +23,13 @@ import java.util.SequencedSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Explains errors in a user's workflow or test. Each message gives the problem, its location and
  * the fix, in that order.
  */
 final class UserErrors {
-  private static final Logger LOG = LoggerFactory.getLogger(UserErrors.class);
+  private static final Logger LOG = QueuedLog.of(UserErrors.class);
 
   private final ClusterControl control;
   private final SequencedSet<String> mutations = new LinkedHashSet<>();

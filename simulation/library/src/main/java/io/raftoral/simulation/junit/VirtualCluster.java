@@ -1,5 +1,10 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.simulation.faults.FaultList;
+import io.raftoral.simulation.faults.FaultReport;
+import io.raftoral.simulation.faults.FaultTimeline;
+import io.raftoral.simulation.faults.PlannedFault;
 import io.raftoral.workflow.AnnotatedClasses;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Entry;
@@ -73,6 +78,12 @@ public class VirtualCluster implements AutoCloseable {
   /** Id of the workflow that {@link #assertSurvivesCrashAtEveryStep} runs. */
   private static final String CRASH_TEST_WORKFLOW_ID = "crash-replay";
 
+  private static final Set<String> ASSUMPTION_EXCEPTIONS =
+      Set.of(
+          "org.opentest4j.TestAbortedException",
+          "org.junit.internal.AssumptionViolatedException",
+          "org.testng.SkipException");
+
   private final SimulatedCluster.Builder settings;
   private final Payloads payloads = Payloads.ofRequests();
   private @Nullable Session currentSession;
@@ -110,6 +121,11 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Starts a fresh cluster, replacing any previous one, and returns once it has a leader. */
   public VirtualCluster open() {
+    if (settings.faults != null) {
+      throw new IllegalStateException(
+          "a cluster with a fault plan must see the test's failure to explain it: call"
+              + " run(cluster -> …) on the builder, instead of open() or build()");
+    }
     allowedHandlerFailures.clear();
     open(Session.SNAPSHOT_ENTRIES);
     return this;
@@ -117,14 +133,54 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Starts a fresh cluster whose nodes compact their logs after this many entries. */
   void open(int snapshotEntries) {
+    open(snapshotEntries, null);
+  }
+
+  private void open(int snapshotEntries, Session.@Nullable Planned planned) {
     settings.reset.run();
     deployedClasses.clear();
-    currentSession = new Session(settings, snapshotEntries, envelopes());
+    currentSession = new Session(settings, snapshotEntries, envelopes(), planned);
     if (settings.failOnInPlaceMutation) {
       currentSession.userErrors().forbidMutations();
     }
     allowedHandlerFailures.forEach(currentSession.userErrors()::allowHandlerFailures);
     settings.workers.forEach(currentSession.workers()::supervise);
+    settings.queues.forEach((name, limits) -> reliableClient().queues().declare(name, limits));
+    session().startFaults();
+  }
+
+  <E extends Exception> void run(SimulatedCluster.Workload<E> test) throws E {
+    if (settings.faults == null) {
+      try (VirtualCluster cluster = open()) {
+        test.run(cluster);
+      }
+      return;
+    }
+    FaultList plan = settings.faults.contents;
+    FaultTimeline timeline = new FaultTimeline(settings.nodes);
+    // A follower needs a snapshot only if the others compact their logs at once.
+    boolean compacts = !plan.filter(PlannedFault.Kind.SNAPSHOT::equals).faults().isEmpty();
+    Runnable unmute = QueuedLog.mute();
+    try {
+      open(compacts ? 1 : Session.SNAPSHOT_ENTRIES, new Session.Planned(plan, timeline));
+      test.run(this);
+      close();
+    } catch (Exception | AssertionError failure) {
+      if (isFailedAssumption(failure.getClass())) {
+        throw failure;
+      }
+      throw FaultReport.explain(failure, plan, timeline);
+    } finally {
+      currentSession = null;
+      unmute.run();
+    }
+  }
+
+  /** Whether an exception skips a test in JUnit, jqwik or TestNG. */
+  private static boolean isFailedAssumption(@Nullable Class<?> type) {
+    return type != null
+        && (ASSUMPTION_EXCEPTIONS.contains(type.getName())
+            || isFailedAssumption(type.getSuperclass()));
   }
 
   /**
@@ -163,14 +219,14 @@ public class VirtualCluster implements AutoCloseable {
         "the cluster is not open: register it with @RegisterExtension on a field that is not static, or call open()");
   }
 
-  /** Returns the current virtual time. */
+  /** Returns the current virtual time; see {@link SimulatedCluster.Builder#startingAt}. */
   public Instant now() {
     return Instant.ofEpochMilli(session().nowMs());
   }
 
   /**
    * Advances virtual time by the given duration, running the timers, elections and workflows that
-   * become due.
+   * become due. A negative duration only logs a warning.
    */
   public void advance(Duration duration) {
     session().advance(duration);
@@ -180,10 +236,22 @@ public class VirtualCluster implements AutoCloseable {
    * Returns a client for the simulated cluster, with the same API as in production. Each call
    * advances virtual time until its response arrives, and timeouts are in virtual time. Use it only
    * on the test's thread or in side effects.
+   *
+   * <p>Under a {@link FaultPlan}, a call may throw a retryable {@link RefusedException}, or a
+   * {@link io.raftoral.workflow.RequestOutcomeUnknownException} whether or not it has taken effect.
    */
   public RaftoralClient client() {
+    return client(true);
+  }
+
+  /** Returns a client whose calls a fault plan does not fail. */
+  private ProtocolClient reliableClient() {
+    return client(false);
+  }
+
+  private ProtocolClient client(boolean mayFail) {
     return new ProtocolClient(
-            new SimulatedRequester(this),
+            new SimulatedRequester(this, mayFail),
             SimulatedRequester.DEFAULT_TIMEOUT,
             settings.clientInterceptors,
             settings.valueCodec)
@@ -361,8 +429,7 @@ public class VirtualCluster implements AutoCloseable {
 
     @Override
     public WorkflowHandle<?> plain() {
-      return ((ProtocolClient) VirtualCluster.this.client())
-          .<O>handleOf(id, number, type.resultType(), 1);
+      return reliableClient().<O>handleOf(id, number, type.resultType(), 1);
     }
 
     @Override
@@ -431,7 +498,7 @@ public class VirtualCluster implements AutoCloseable {
 
     @Override
     public RaftoralClient client() {
-      return VirtualCluster.this.client();
+      return reliableClient();
     }
   }
 
@@ -503,7 +570,9 @@ public class VirtualCluster implements AutoCloseable {
             .orElseGet(
                 () ->
                     new DeployedClass(
-                        workflow, arguments, WorkflowType.of(workflow, dependencies)));
+                        workflow,
+                        arguments,
+                        settings.processTypes.register(workflow, dependencies)));
     deployedClasses.add(deployedClass);
     deployTo(nodes, deployedClass.type);
   }
@@ -631,6 +700,8 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Removes all network partitions, and restarts every node that is down. */
   public void heal() {
+    // A plan restores its own links, and would otherwise do so twice.
+    session().awaitHealing();
     session().control().restoreLinks();
     nodes().forEach(this::restart);
   }

@@ -7,6 +7,7 @@ import io.raftoral.simulation.linearizability.Model.Operation;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** The commands and reads that the clients of a {@link ServerSimulation} observed. */
 public final class ServerHistory {
@@ -15,14 +16,29 @@ public final class ServerHistory {
   private final Supplier<? extends RaftStateMachine> stateMachines;
   private final List<Operation<ServerStep, byte[]>> operations;
   private final long fingerprint;
+  private final UnaryOperator<AssertionError> report;
 
   ServerHistory(
       Supplier<? extends RaftStateMachine> stateMachines,
       List<Operation<ServerStep, byte[]>> operations,
       long fingerprint) {
+    this(stateMachines, operations, fingerprint, UnaryOperator.identity());
+  }
+
+  private ServerHistory(
+      Supplier<? extends RaftStateMachine> stateMachines,
+      List<Operation<ServerStep, byte[]>> operations,
+      long fingerprint,
+      UnaryOperator<AssertionError> report) {
+    this.report = report;
     this.stateMachines = stateMachines;
     this.operations = List.copyOf(operations);
     this.fingerprint = fingerprint;
+  }
+
+  /** Returns a copy that passes a failed check through a function, which explains it. */
+  ServerHistory reportingWith(UnaryOperator<AssertionError> explain) {
+    return new ServerHistory(stateMachines, operations, fingerprint, explain);
   }
 
   /**
@@ -60,14 +76,15 @@ public final class ServerHistory {
     check(model, operations());
   }
 
-  private static <S> void check(
+  private <S> void check(
       Model<S, ServerStep, byte[]> model, List<Operation<ServerStep, byte[]>> operations) {
     LinearizabilityChecker.CheckResult result =
         new LinearizabilityChecker(BUDGET_STEPS).check(model, operations);
     switch (result.verdict()) {
       case LINEARIZABLE -> {}
       case ILLEGAL ->
-          throw new AssertionError("the history is not linearizable: " + result.explained());
+          throw report.apply(
+              new AssertionError("the history is not linearizable: " + result.explained()));
       case UNKNOWN ->
           throw new AssertionError(
               "the history is too complex to check in "

@@ -5,16 +5,21 @@ import io.raftoral.server.NotAppliedException;
 import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.server.RaftStateMachine;
 import io.raftoral.server.ServerReplica;
+import io.raftoral.simulation.faults.FaultTimeline;
+import io.raftoral.simulation.faults.FaultTimeline.EventType;
 import io.raftoral.simulation.linearizability.Model.Operation;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -33,18 +38,29 @@ final class ServerRun {
 
   private final Supplier<? extends RaftStateMachine> stateMachines;
   private final World world;
+  private final FaultTimeline timeline;
   private final ServerNetwork network;
   private final List<SimulatedServer> servers = new ArrayList<>();
   private final List<Operation<ServerStep, byte[]>> history = new ArrayList<>();
   private final List<Request> inFlight = new ArrayList<>();
   private final Map<Integer, CommandContext> contexts = new HashMap<>();
+  private final Queue<Recovery> recoveries =
+      new PriorityQueue<>(Comparator.comparingLong(Recovery::atNanos));
   private boolean usesContext;
   private int requests;
   private long faultsEndNanos;
 
+  /** The end of a fault. It has no event of its own, which would change the order of the others. */
+  private record Recovery(long atNanos, int server, String text) {}
+
   private record Request(int number, ServerStep step, long callNanos) {}
 
-  ServerRun(Supplier<? extends RaftStateMachine> stateMachines, int size, long seed) {
+  ServerRun(
+      Supplier<? extends RaftStateMachine> stateMachines,
+      int size,
+      long seed,
+      FaultTimeline timeline) {
+    this.timeline = timeline;
     this.stateMachines = stateMachines;
     world = new World(seed);
     network = new ServerNetwork(world);
@@ -88,6 +104,7 @@ final class ServerRun {
     // Lets the servers agree on their format version first, so that this does not delay the first
     // steps.
     advance(5 * STEP_NANOS);
+    timeline.start(() -> world.nowNanos() / 1_000_000);
     for (int i = 0; i < steps.size(); i++) {
       execute(steps.get(i));
       advance(
@@ -130,12 +147,20 @@ final class ServerRun {
         }
       }
       case CRASH, POWER_CUT -> crash(step);
-      case PARTITION -> network.partition(step.servers, nanos);
+      case PARTITION -> {
+        network.partition(step.servers, nanos);
+        step.servers.forEach(server -> recordFault(server, nanos, "is cut off", "is reconnected"));
+      }
       case ADVANCE -> advance(nanos);
     }
     faultsEndNanos =
         Math.max(
             faultsEndNanos, step.kind == ServerStep.Kind.ADVANCE ? 0 : world.nowNanos() + nanos);
+  }
+
+  private void recordFault(int server, long nanos, String begins, String ends) {
+    timeline.add(server, EventType.NODE_FAULT, begins);
+    recoveries.add(new Recovery(world.nowNanos() + nanos, server, ends));
   }
 
   private SimulatedServer server(ServerStep step) {
@@ -145,7 +170,13 @@ final class ServerRun {
   private void crash(ServerStep step) {
     SimulatedServer server = server(step);
     if (server.isUp()) {
-      server.crash(step.kind == ServerStep.Kind.POWER_CUT);
+      boolean power = step.kind == ServerStep.Kind.POWER_CUT;
+      server.crash(power);
+      recordFault(
+          step.servers.getFirst(),
+          step.duration.toNanos(),
+          power ? "loses power" : "crashes",
+          "restarts");
       List.copyOf(inFlight).stream()
           .filter(request -> request.step().servers.equals(step.servers))
           .forEach(request -> finish(request, null, true));
@@ -183,6 +214,13 @@ final class ServerRun {
    */
   private void finish(Request request, byte @Nullable [] result, boolean maybeApplied) {
     inFlight.remove(request);
+    timeline.add(
+        request.step().servers.getFirst(),
+        request.step().isRead() ? EventType.REQUEST : EventType.COMMIT,
+        request.step()
+            + (result != null
+                ? " returns " + ServerStep.show(result)
+                : maybeApplied && !request.step().isRead() ? " has an unknown outcome" : " fails"));
     if (result != null || maybeApplied && !request.step().isRead()) {
       history.add(
           new Operation<>(
@@ -216,7 +254,7 @@ final class ServerRun {
   private void advance(long nanos) {
     long untilNanos = world.nowNanos() + nanos;
     while (world.step(untilNanos)) {
-      throwIfFailed();
+      afterEvent();
     }
   }
 
@@ -226,11 +264,15 @@ final class ServerRun {
       if (!world.step(deadlineNanos)) {
         throw new AssertionError("waited 60 s of virtual time for " + what);
       }
-      throwIfFailed();
+      afterEvent();
     }
   }
 
-  private void throwIfFailed() {
+  private void afterEvent() {
+    while (!recoveries.isEmpty() && recoveries.element().atNanos() <= world.nowNanos()) {
+      Recovery ended = recoveries.remove();
+      timeline.add(ended.server(), EventType.RECOVERY, ended.text());
+    }
     servers.forEach(SimulatedServer::throwIfFailed);
   }
 }

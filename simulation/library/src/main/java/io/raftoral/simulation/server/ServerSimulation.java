@@ -1,9 +1,18 @@
 package io.raftoral.simulation.server;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.server.RaftStateMachine;
+import io.raftoral.simulation.faults.FaultList;
+import io.raftoral.simulation.faults.FaultReport;
+import io.raftoral.simulation.faults.FaultTimeline;
+import io.raftoral.simulation.junit.FaultPlan;
 import io.raftoral.simulation.plan.SimPlan;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an application's state machine on a simulated cluster: the production server, driver and log
@@ -24,9 +33,17 @@ public final class ServerSimulation {
   private final Supplier<? extends RaftStateMachine> stateMachines;
   private final int servers;
   private final long seed;
+  private final @Nullable FaultList faults;
+  private final Set<String> allowedMethods;
 
   private ServerSimulation(
-      Supplier<? extends RaftStateMachine> stateMachines, int servers, long seed) {
+      Supplier<? extends RaftStateMachine> stateMachines,
+      int servers,
+      long seed,
+      @Nullable FaultList faults,
+      Set<String> allowedMethods) {
+    this.faults = faults;
+    this.allowedMethods = allowedMethods;
     this.stateMachines = stateMachines;
     this.servers = servers;
     this.seed = seed;
@@ -37,7 +54,7 @@ public final class ServerSimulation {
    * return a new, empty instance.
    */
   public static ServerSimulation of(Supplier<? extends RaftStateMachine> stateMachines) {
-    return new ServerSimulation(stateMachines, 3, 0);
+    return new ServerSimulation(stateMachines, 3, 0, null, Set.of());
   }
 
   /** Returns a copy with 1 to 9 servers. */
@@ -46,12 +63,38 @@ public final class ServerSimulation {
       throw new IllegalArgumentException(
           "a simulation has 1 to " + SimPlan.MAX_NODES + " servers, but this one " + count);
     }
-    return new ServerSimulation(stateMachines, count, seed);
+    return new ServerSimulation(stateMachines, count, seed, faults, allowedMethods);
   }
 
   /** Returns a copy with another seed for latencies, message loss and election timeouts. */
   public ServerSimulation seed(long newSeed) {
-    return new ServerSimulation(stateMachines, servers, newSeed);
+    return new ServerSimulation(stateMachines, servers, newSeed, faults, allowedMethods);
+  }
+
+  /**
+   * Returns a copy that inserts a plan's crashes, power cuts and partitions between the requests.
+   * The plan also varies the seed, and its other faults are ignored.
+   *
+   * <p>Under a plan, {@link #run} first checks the state machine's {@code apply} and {@code
+   * restore} with the determinism lint, and Raftoral logs nothing. A failure of the run or of
+   * {@link ServerHistory#assertLinearizable} lists the requests and faults, and names an HTML
+   * timeline.
+   */
+  public ServerSimulation faults(FaultPlan plan) {
+    return new ServerSimulation(
+        stateMachines, servers, seed, FaultList.parse(plan.toString()), allowedMethods);
+  }
+
+  /**
+   * Returns a copy that also suppresses the lint's findings in these methods. The annotation
+   * {@code @AllowNondeterminism} of {@code raftoral-client} does the same.
+   *
+   * @param methods each a class's simple name and a method name, as in {@code "Store.measure"}
+   */
+  public ServerSimulation allowNondeterminism(String... methods) {
+    Set<String> allowed = new HashSet<>(allowedMethods);
+    allowed.addAll(List.of(methods));
+    return new ServerSimulation(stateMachines, servers, seed, faults, allowed);
   }
 
   /**
@@ -67,6 +110,22 @@ public final class ServerSimulation {
             step + " names a server that is not between 1 and " + servers);
       }
     }
-    return new ServerRun(stateMachines, servers, seed).run(steps);
+    FaultTimeline timeline = new FaultTimeline(servers);
+    FaultList plan = faults;
+    if (plan == null) {
+      return new ServerRun(stateMachines, servers, seed, timeline).run(steps);
+    }
+    StateMachineLint.check(stateMachines.get().getClass(), allowedMethods);
+    UnaryOperator<AssertionError> report = failure -> FaultReport.explain(failure, plan, timeline);
+    Runnable unmute = QueuedLog.mute();
+    try {
+      return new ServerRun(stateMachines, servers, seed + plan.seed(), timeline)
+          .run(ServerFaults.insert(plan, steps, servers))
+          .reportingWith(report);
+    } catch (AssertionError failure) {
+      throw report.apply(failure);
+    } finally {
+      unmute.run();
+    }
   }
 }

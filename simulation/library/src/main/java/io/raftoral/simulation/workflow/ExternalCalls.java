@@ -4,12 +4,15 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EngineThread;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.RunnableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -17,13 +20,34 @@ import java.util.function.LongSupplier;
  * process, so neither an interrupt nor a crash withdraws them.
  */
 public final class ExternalCalls {
-  private record Call(long dueMs, long sequence, Runnable request, EngineThread caller) {}
+  private record Call(
+      long dueMs,
+      long sequence,
+      Runnable request,
+      SimRuntime process,
+      EngineThread caller,
+      Runnable onLateEffect) {}
+
+  /**
+   * What a fault plan does to one call.
+   *
+   * @param onLateEffect runs if the request is processed after its caller has stopped waiting
+   */
+  public record Disturbance(
+      long delayMs, boolean cannotConnect, boolean losesReply, Runnable onLateEffect) {
+    public static final Disturbance NONE = new Disturbance(0, false, false, () -> {});
+  }
 
   private final World world;
   private final LongSupplier clockMs;
   private final PriorityQueue<Call> inFlight =
       new PriorityQueue<>(Comparator.comparingLong(Call::dueMs).thenComparingLong(Call::sequence));
   private final Map<Long, Future<?>> unreadReplies = new LinkedHashMap<>();
+
+  /** The sequence numbers of the calls in flight whose callers have stopped waiting. */
+  private final Set<Long> abandoned = new HashSet<>();
+
+  private Function<SimRuntime, Disturbance> faults = _ -> Disturbance.NONE;
   private long sequence;
   private long lastDueMs;
   private long lastInterruptedDueMs;
@@ -34,15 +58,29 @@ public final class ExternalCalls {
     this.clockMs = clockMs;
   }
 
-  /** Sends a request, and parks the calling side effect until the service has processed it. */
-  public void call(SimRuntime runtime, long latencyMs, RunnableFuture<?> request)
+  /** Sets the function that decides, on the caller's thread, what happens to each call. */
+  public void disturbWith(Function<SimRuntime, Disturbance> plan) {
+    faults = plan;
+  }
+
+  /**
+   * Sends a request, and parks the calling side effect until the service has processed it.
+   *
+   * @return the call's fault. The request is not sent if the call cannot connect
+   */
+  public Disturbance call(SimRuntime runtime, long serviceMs, RunnableFuture<?> request)
       throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
+    Disturbance fault = faults.apply(runtime);
+    if (fault.cannotConnect) {
+      return fault;
+    }
+    long latencyMs = serviceMs + fault.delayMs;
     long dueMs = clockMs.getAsLong() + latencyMs;
     long number = sequence++;
-    inFlight.add(new Call(dueMs, number, request, runtime.current()));
+    inFlight.add(new Call(dueMs, number, request, runtime, runtime.current(), fault.onLateEffect));
     unreadReplies.put(number, request);
     lastDueMs = Math.max(lastDueMs, dueMs);
     // Without an event of its own, a short call would last until the next Raft tick.
@@ -50,11 +88,24 @@ public final class ExternalCalls {
     while (!request.isDone()) {
       runtime.park();
       if (Thread.interrupted()) {
-        lastInterruptedDueMs = Math.max(lastInterruptedDueMs, dueMs);
+        abandon(number, dueMs);
         throw new InterruptedException();
       }
     }
     unreadReplies.remove(number);
+    return fault;
+  }
+
+  /** Treats the callers of a crashed process as interrupted. */
+  public void abandonCallsOf(SimRuntime process) {
+    inFlight.stream()
+        .filter(call -> call.process.equals(process))
+        .forEach(call -> abandon(call.sequence, call.dueMs));
+  }
+
+  private void abandon(long number, long dueMs) {
+    abandoned.add(number);
+    lastInterruptedDueMs = Math.max(lastInterruptedDueMs, dueMs);
   }
 
   /** Throws a service's failed assertion, if the caller was interrupted or crashed before it. */
@@ -73,6 +124,9 @@ public final class ExternalCalls {
   public void processDue() {
     while (!inFlight.isEmpty() && nextDueMs() <= clockMs.getAsLong()) {
       Call call = inFlight.remove();
+      if (abandoned.remove(call.sequence)) {
+        call.onLateEffect.run();
+      }
       call.request.run();
       call.caller.wake();
     }

@@ -5,6 +5,7 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -72,6 +73,7 @@ public final class SimRuntime implements EngineRuntime {
   private final SimRandom delays;
   private final EngineThreads threads;
   private final TreeMap<TimerDeadline, Runnable> alarms = new TreeMap<>();
+  private final Map<Object, Object> memory = new HashMap<>();
   private long alarmsSet;
   private final Worker engineWorker = new Worker("background");
   private final Worker driverWorker = new Worker("driver's background");
@@ -265,6 +267,11 @@ public final class SimRuntime implements EngineRuntime {
   /** The runtime of the side effect that the calling thread runs, null if it runs none. */
   public static @Nullable SimRuntime ofEffect() {
     return OF_EFFECT.isBound() ? OF_EFFECT.get() : null;
+  }
+
+  /** Returns the application's objects that live as long as this process. */
+  public Map<Object, Object> memory() {
+    return memory;
   }
 
   /** Lets this process's side effects call simulated services. */

@@ -1,6 +1,7 @@
 package io.raftoral.spring.boot.test;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.spring.boot.RaftoralProperties;
 import io.raftoral.spring.boot.TaskHandlers;
 import io.raftoral.spring.boot.Workflows;
 import io.raftoral.workflow.ClientInterceptor;
@@ -66,6 +67,10 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     SpringExtension.getApplicationContext(context)
         .getBeanProvider(PayloadStore.class)
         .ifAvailable(builder::payloadStore);
+    SpringExtension.getApplicationContext(context)
+        .getBean(RaftoralProperties.class)
+        .queues()
+        .forEach((name, queue) -> builder.queue(name, queue.limits()));
     AutoConfigureRaftoral options =
         TestContextAnnotationUtils.findMergedAnnotation(
             context.getRequiredTestClass(), AutoConfigureRaftoral.class);

@@ -33,6 +33,7 @@ record TestNodeCustomizer() implements ContextCustomizer {
       ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
     ConfigurableEnvironment environment = context.getEnvironment();
     String name = environment.getProperty("raftoral.node", "n1");
+    boolean hasSslBundle = environment.containsProperty("raftoral.ssl.bundle");
     try {
       TestNode node = new TestNode(name, Files.createTempDirectory("raftoral-test-"));
       environment
@@ -62,6 +63,10 @@ record TestNodeCustomizer() implements ContextCustomizer {
           .addLast(
               new MapPropertySource("raftoral-test-defaults", Map.of("raftoral.cluster", "test")));
       TestPayloadStore.registerIfConfigured(context);
+      context
+          .getBeanFactory()
+          .registerSingleton(
+              TestAccessFile.BEAN, new TestAccessFile(context.getBeanFactory(), hasSslBundle));
       context
           .getBeanFactory()
           .registerSingleton(

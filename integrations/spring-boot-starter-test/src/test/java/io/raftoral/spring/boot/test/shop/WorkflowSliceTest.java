@@ -5,6 +5,7 @@ import static org.mockito.BDDMockito.given;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.spring.boot.test.WorkflowTest;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunFilter;
 import java.time.Duration;
@@ -18,7 +19,12 @@ import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
 @Tag("quick")
-@TestPropertySource(properties = "raftoral.payload-store.directory=only-in-production")
+@TestPropertySource(
+    properties = {
+      "raftoral.payload-store.directory=only-in-production",
+      "raftoral.access-file=only-in-production",
+      "raftoral.queues.payments.running=2"
+    })
 @WorkflowTest(resetRuns = true, simulateInterceptors = true)
 class WorkflowSliceTest {
   @MockitoBean private Bank bank;
@@ -47,6 +53,12 @@ class WorkflowSliceTest {
     given(bank.charge("o-2")).willReturn("x".repeat(1_100_000));
     assertThat(client.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
     assertThat(cluster.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
+  }
+
+  @Test
+  void aSimulatedClusterHasTheConfiguredQueues(SimulatedCluster cluster) {
+    assertThat(cluster.client().queues().describe("payments").limits())
+        .isEqualTo(QueueLimits.atMost(2));
   }
 
   @Nested

@@ -1,0 +1,136 @@
+package io.raftoral.simulation.junit;
+
+import io.raftoral.simulation.cluster.ClusterControl;
+import io.raftoral.simulation.faults.FaultTimeline;
+import io.raftoral.simulation.faults.PlannedFault;
+import io.raftoral.simulation.plan.Fault;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/** Translates a plan's node faults into the simulator's, and knows when they have all ended. */
+final class NodeFaults {
+  /** The time for an election and for catching up, after a fault has ended. */
+  private static final long RECOVERY_MS = 1_000;
+
+  /** Several heartbeats, but shorter than an election timeout. */
+  private static final long SLOW_SYNC_MS = 250;
+
+  private final World world;
+  private final ClusterControl control;
+  private final FaultTimeline timeline;
+  private long healedAtNanos;
+  private boolean mayLoseDisks = true;
+
+  NodeFaults(World world, ClusterControl control, FaultTimeline timeline) {
+    this.world = world;
+    this.control = control;
+    this.timeline = timeline;
+  }
+
+  /** Whether every fault has ended, and the cluster has had time to recover. */
+  boolean isHealed() {
+    return world.nowNanos() >= healedAtNanos;
+  }
+
+  /**
+   * Loses no more disks. A simulated node would replay the finished runs in its new log, which
+   * newly deployed code need not support.
+   */
+  void keepDisks() {
+    mayLoseDisks = false;
+  }
+
+  /** Whether a fault ends the process that it strikes. */
+  static boolean kills(PlannedFault fault) {
+    return fault.action().kind() == PlannedFault.Kind.CRASH
+        || fault.action() == PlannedFault.Action.LOSE_DISK;
+  }
+
+  /**
+   * Injects a fault, between two events.
+   *
+   * @param struck the node on which the trigger happened
+   * @param when describes the trigger
+   */
+  void inject(PlannedFault fault, int struck, String when) {
+    int node = fault.action() == PlannedFault.Action.CATCH_UP ? follower(struck) : struck;
+    if (node == 0 || !control.isUp(node)) {
+      return;
+    }
+    long now = world.nowNanos() / 1_000_000;
+    long ms = fault.durationMs();
+    Fault.Target target = Fault.Target.node(node);
+    Effect powerCut = new Effect(new Fault.Crash(now, target, ms, true), "loses power", "restarts");
+    Effect effect =
+        switch (fault.action()) {
+          case CRASH -> new Effect(new Fault.Crash(now, target, ms, false), "crashes", "restarts");
+          case POWER_CUT, CRASH_ALL -> powerCut;
+          case ISOLATE -> partition(now, ms, Fault.Cut.ISOLATE, target, "is cut off");
+          case CUT_OUTGOING -> partition(now, ms, Fault.Cut.MUTE, target, "cannot send");
+          case CUT_INCOMING -> partition(now, ms, Fault.Cut.DEAF, target, "cannot receive");
+          case BAD_NETWORK ->
+              new Effect(
+                  new Fault.Links(now, ms, 0.3, 0.3, 0.3, 0, 10),
+                  "messages are lost and duplicated",
+                  "the network recovers");
+          case PAUSE -> new Effect(new Fault.Pause(now, target, ms), "pauses", "resumes");
+          case SLOW_DISK ->
+              new Effect(
+                  new Fault.DiskSlow(now, target, ms, SLOW_SYNC_MS),
+                  "its disk becomes slow",
+                  "its disk recovers");
+          case LOSE_DISK ->
+              mayLoseDisks && control.mayLoseData(node)
+                  ? new Effect(
+                      new Fault.NewDisk(now, target, ms), "loses its disk", "restarts empty")
+                  : powerCut;
+          case CATCH_UP ->
+              new Effect(powerCut.fault, "goes offline", "restarts, to catch up from a snapshot");
+          default -> throw new IllegalArgumentException(fault + " strikes no node");
+        };
+    int lane = node;
+    switch (fault.action()) {
+      case CRASH_ALL -> {
+        lane = FaultTimeline.ALL_NODES;
+        for (int each = 1; each <= control.nodes(); each++) {
+          control.inject(new Fault.Crash(now, Fault.Target.node(each), ms, true));
+        }
+      }
+      case CATCH_UP -> {
+        control.inject(effect.fault);
+        after(ms + RECOVERY_MS, () -> control.inject(new Fault.Transfer(now, target)));
+      }
+      case BAD_NETWORK -> {
+        lane = FaultTimeline.ALL_NODES;
+        control.inject(effect.fault);
+      }
+      default -> control.inject(effect.fault);
+    }
+    int struckLane = lane;
+    timeline.add(struckLane, FaultTimeline.EventType.NODE_FAULT, effect.begins + " " + when);
+    after(ms, () -> timeline.add(struckLane, FaultTimeline.EventType.RECOVERY, effect.ends));
+  }
+
+  private record Effect(Fault fault, String begins, String ends) {}
+
+  private static Effect partition(
+      long nowMs, long ms, Fault.Cut cut, Fault.Target target, String begins) {
+    return new Effect(new Fault.Partition(nowMs, ms, cut, target, 0), begins, "is reconnected");
+  }
+
+  /** Returns a running follower other than the given node, or 0. */
+  private int follower(int excluded) {
+    return IntStream.rangeClosed(1, control.nodes())
+        .filter(each -> each != excluded && each != control.active() && control.isUp(each))
+        .findFirst()
+        .orElse(0);
+  }
+
+  private void after(long ms, Runnable action) {
+    world.after(TimeUnit.MILLISECONDS.toNanos(ms), World.NOBODY, EventKind.FAULT, action);
+    healedAtNanos =
+        Math.max(healedAtNanos, world.nowNanos() + TimeUnit.MILLISECONDS.toNanos(ms + RECOVERY_MS));
+  }
+}

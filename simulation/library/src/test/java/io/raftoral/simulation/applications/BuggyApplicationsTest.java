@@ -1,0 +1,89 @@
+package io.raftoral.simulation.applications;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.simulation.faults.FaultList;
+import io.raftoral.simulation.faults.FaultSearch;
+import io.raftoral.simulation.junit.FaultPlan;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Measures generated fault plans by the bugs that they find. The nightly build sets {@code
+ * faults.seed}, {@code faults.searches} and {@code faults.tries}.
+ */
+class BuggyApplicationsTest {
+  static final long SEED = Long.getLong("faults.seed", 0);
+  static final int TRIES_OF_CORRECT_CODE = Integer.getInteger("faults.tries", 8);
+  private static final int SEARCHES = Integer.getInteger("faults.searches", 1);
+  private static final int TRIES_TO_FIND_A_BUG = 100;
+
+  @SuppressWarnings("ImmutableEnumChecker") // the methods are static
+  enum Bug {
+    CHARGE_WITHOUT_KEY(BuggyWorkflows::chargeWithoutKey, "charge executes again"),
+    REFUND_WITHOUT_KEY(BuggyWorkflows::refundWithoutKey, "refund executes again"),
+    LATE_CALL(BuggyWorkflows::callOvertakenByCompensation, "bookRoom takes effect, after"),
+    CHECK_THEN_ACT(BuggyWorkflows::checkThenAct, "call 2 of payUnlessPaid takes effect, after"),
+    PROCESS_MEMORY(BuggyWorkflows::processMemory, "but was: 0"),
+    RETRY_WITHOUT_ID(BuggyWorkflows::retryWithoutRequestId, "its response is lost"),
+    SNAPSHOT_OMITS_FIELD(BuggyStateMachines::snapshotOmitsField, "not linearizable"),
+    MUTATING_QUERY(BuggyStateMachines::mutatingQuery, "not linearizable"),
+    WALL_CLOCK(BuggyStateMachines::wallClock, "[clock] System.currentTimeMillis()");
+
+    private final BiConsumer<FaultPlan, Boolean> test;
+    private final String explanation;
+
+    Bug(BiConsumer<FaultPlan, Boolean> test, String explanation) {
+      this.test = test;
+      this.explanation = explanation;
+    }
+
+    Optional<AssertionError> failureUnder(FaultPlan plan) {
+      try {
+        test.accept(plan, false);
+        return Optional.empty();
+      } catch (AssertionError found) {
+        return Optional.of(found);
+      }
+    }
+  }
+
+  static Stream<FaultPlan> plans(long search, int tries) {
+    return LongStream.range(0, tries).mapToObj(i -> FaultPlan.fromSeed(search * 1_000_000 + i));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theBugIsFoundShrunkAndExplained(Bug bug) {
+    for (long search = SEED; search < SEED + SEARCHES; search++) {
+      Optional<FaultPlan> found =
+          plans(search, TRIES_TO_FIND_A_BUG)
+              .filter(plan -> bug.failureUnder(plan).isPresent())
+              .findFirst();
+      assertThat(found).as("a failing plan in search %d", search).isPresent();
+      FaultList shrunk = shrink(bug, FaultList.parse(found.orElseThrow().toString()));
+      assertThat(shrunk.faults()).hasSizeLessThanOrEqualTo(2);
+      assertThat(bug.failureUnder(FaultPlan.parse(shrunk.toString())).orElseThrow())
+          .hasMessageContaining(bug.explanation);
+    }
+  }
+
+  /** Shrinks as jqwik does. */
+  private static FaultList shrink(Bug bug, FaultList plan) {
+    return FaultSearch.shrink(plan)
+        .filter(each -> bug.failureUnder(FaultPlan.parse(each.toString())).isPresent())
+        .findFirst()
+        .map(each -> shrink(bug, each))
+        .orElse(plan);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theCorrectedApplicationPasses(Bug bug) {
+    plans(SEED, TRIES_OF_CORRECT_CODE).forEach(plan -> bug.test.accept(plan, true));
+  }
+}

@@ -1,0 +1,118 @@
+package io.raftoral.simulation.applications;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.simulation.applications.BuggyWorkflows.Bank;
+import io.raftoral.simulation.junit.SimulatedCall;
+import io.raftoral.simulation.junit.VirtualCluster;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
+import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.annotation.Update;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** No plan may fail correct code, whatever features it uses. */
+class CorrectApplicationTest {
+  @DistributedWorkflow(edition = 3)
+  @SideEffectDefaults(timeout = "10s")
+  public static class Account {
+    private final Bank bank;
+    private int paid;
+    private boolean closed;
+
+    public Account(Bank bank) {
+      this.bank = bank;
+    }
+
+    public int run(int months) {
+      if (months == 0) {
+        return pay(1);
+      }
+      boolean isInTime = Workflow.await(() -> closed, Duration.ofHours(1));
+      for (int month = 0; month < months; month++) {
+        Workflow.sleep(Duration.ofDays(30));
+        String id = "child-" + month;
+        Workflow.all(
+            List.<Callable<Integer>>of(
+                () -> pay(2), () -> Workflow.startChild(Account::run, id, 0).result()));
+      }
+      try {
+        notifyOnce();
+      } catch (OutcomeUnknownException
+          | SideEffectFailedException
+          | UncheckedIOException accepted) {
+        Workflow.logger().debug("the customer may not have been notified");
+      }
+      return isInTime ? paid : -1;
+    }
+
+    @Update
+    public int topUp(int cents) {
+      paid = pay(cents);
+      return paid;
+    }
+
+    @Signal
+    public void close() {
+      closed = true;
+    }
+
+    @Query
+    public boolean isClosed() {
+      return closed;
+    }
+
+    @SideEffect
+    int pay(int cents) {
+      SimulatedCall.taking(Duration.ofMillis(200))
+          .run(() -> bank.pay(cents, Workflow.idempotencyKey()));
+      return cents;
+    }
+
+    @SideEffect(delivery = Delivery.AT_MOST_ONCE)
+    void notifyOnce() {
+      SimulatedCall.taking(Duration.ofMillis(200)).run(() -> bank.pay(0, null));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "2, false", "3, false", "3, true", "5, true"})
+  void passesUnderEveryPlan(int nodes, boolean everyNodeOwns) {
+    BuggyApplicationsTest.plans(
+            10 * BuggyApplicationsTest.SEED + nodes, BuggyApplicationsTest.TRIES_OF_CORRECT_CODE)
+        .forEach(
+            faults -> {
+              Bank bank = new Bank();
+              VirtualCluster.of(nodes)
+                  .owners(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER)
+                  .register(Account.class, bank)
+                  .faults(faults)
+                  .run(cluster -> use(cluster, bank));
+            });
+  }
+
+  private static void use(VirtualCluster cluster, Bank bank) {
+    var run = cluster.start(Account::run, "account", 2);
+    assertThat(run.update(Account::topUp, 7)).isEqualTo(7);
+    run.signal(Account::close);
+    assertThat(run.query(Account::isClosed)).isTrue();
+    assertThat(run.describe().problem()).isNull();
+    assertThat(run.result()).isEqualTo(7);
+    assertThat(bank.payments)
+        .filteredOn(cents -> cents > 0)
+        .containsExactlyInAnyOrder(7, 1, 1, 2, 2);
+    assertThat(bank.payments).filteredOn(cents -> cents == 0).hasSizeLessThanOrEqualTo(1);
+  }
+}
