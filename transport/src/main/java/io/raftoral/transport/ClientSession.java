@@ -197,28 +197,39 @@ final class ClientSession {
   }
 
   private void writeResponse(OutstandingRequest entry) {
-    if (entry.answer.length > limits.maxBodyBytes()) {
-      node.stats.requestsRefused.add(RequestRefused.Code.CODE_FAILED, 1);
-      write(
-          Frames.refused(
-              channel.alloc(),
-              entry.id,
-              RequestRefused.Code.CODE_FAILED,
-              "the response has "
-                  + entry.answer.length
-                  + " bytes; the limit is "
-                  + limits.maxBodyBytes()));
-      return;
+    int bytes = entry.answer.length;
+    if (bytes > limits.maxBodyBytes()) {
+      dropResponse(entry, "; the limit is " + limits.maxBodyBytes());
+    } else if (bytes > Frames.MAX_CONTROL_BYTES
+        && unreadBytes() > 0
+        && unreadBytes() + bytes > limits.replyQueueBytes() * 3L / 4) {
+      // The client retries this request. Closing its connection would fail all others too.
+      dropResponse(entry, ", and " + unreadBytes() + " others are waiting to be read; try again");
+    } else {
+      node.stats.requestsServed.increment();
+      write(Frames.reply(channel.alloc(), entry.id, entry.answer));
     }
-    node.stats.requestsServed.increment();
-    write(Frames.reply(channel.alloc(), entry.id, entry.answer));
+  }
+
+  private void dropResponse(OutstandingRequest entry, String reason) {
+    node.stats.requestsRefused.add(RequestRefused.Code.CODE_FAILED, 1);
+    write(
+        Frames.refused(
+            channel.alloc(),
+            entry.id,
+            RequestRefused.Code.CODE_FAILED,
+            "the response has " + entry.answer.length + " bytes" + reason));
+  }
+
+  private long unreadBytes() {
+    var pending = channel.unsafe().outboundBuffer();
+    return pending == null ? 0 : pending.totalPendingWriteBytes();
   }
 
   private void write(ByteBuf frame) {
     node.stats.frameSent(frame.readableBytes());
     var ignored = channel.write(frame, channel.voidPromise());
-    var pending = channel.unsafe().outboundBuffer();
-    if (pending != null && pending.totalPendingWriteBytes() > limits.replyQueueBytes()) {
+    if (unreadBytes() > limits.replyQueueBytes()) {
       connection.end(
           CloseCode.CLOSE_CODE_SLOW_READER,
           "more than " + limits.replyQueueBytes() + " bytes of responses are waiting to be read");

@@ -6,7 +6,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.EventLoop;
+import io.netty.channel.nio.AbstractNioChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
@@ -42,6 +44,12 @@ abstract class Connection extends ByteToMessageDecoder {
   /** After this many ping intervals without input, the other side counts as unresponsive. */
   private static final int MAX_MISSED_PINGS = 3;
 
+  /**
+   * How much of a transfer restarts the idle timeout, as a complete frame does. A peer that only
+   * trickles bytes therefore cannot keep a frame's memory.
+   */
+  private static final int MIN_PROGRESS_BYTES = 16 * 1024;
+
   /** How long to wait for a Close frame to be sent before closing without it. */
   private static final int LINGER_MS = 500;
 
@@ -76,6 +84,13 @@ abstract class Connection extends ByteToMessageDecoder {
   private long lastReceivedNs;
   private long lastFrameNs;
   private long lastCheckNs;
+
+  /** How much of the incomplete frame had arrived when it last restarted the idle timeout. */
+  private int countedInputBytes;
+
+  /** The unsent bytes, against which a backed-up connection's progress is measured. */
+  private long countedBacklogBytes;
+
   private @Nullable ScheduledFuture<?> timer;
   private @Nullable End end;
 
@@ -110,6 +125,9 @@ abstract class Connection extends ByteToMessageDecoder {
 
   /** Called about once per ping interval, after the handshake. */
   abstract void tick();
+
+  /** Called when input has arrived that leaves a frame incomplete. */
+  abstract void partReceived(long nowNs);
 
   /** Called once, when the connection starts closing. */
   void ended(End ending) {}
@@ -214,11 +232,27 @@ abstract class Connection extends ByteToMessageDecoder {
       lastReceivedNs = nowNs;
     }
     lastCheckNs = nowNs;
+    if (!channel.config().isAutoRead() && hasBacklogShrunk()) {
+      // The other side is reading, and its pings wait in the socket until it has caught up.
+      lastReceivedNs = nowNs;
+    }
     if (nowNs - lastReceivedNs > TimeUnit.MILLISECONDS.toNanos(limits.idleTimeoutMs())) {
       end(CloseCode.CLOSE_CODE_IDLE, "no data received for " + limits.idleTimeoutMs() + " ms");
     } else if (channel.isActive()) {
       tick();
     }
+  }
+
+  private boolean hasBacklogShrunk() {
+    if (channel.unsafe() instanceof AbstractNioChannel.NioUnsafe socket) {
+      // The kernel reports free space only once it has megabytes of it.
+      socket.forceFlush();
+    }
+    ChannelOutboundBuffer backlog = channel.unsafe().outboundBuffer();
+    long bytes = backlog == null ? 0 : backlog.totalPendingWriteBytes() - backlog.currentProgress();
+    boolean hasShrunk = countedBacklogBytes - bytes >= MIN_PROGRESS_BYTES;
+    countedBacklogBytes = hasShrunk ? bytes : Math.max(bytes, countedBacklogBytes);
+    return hasShrunk;
   }
 
   /** When the last frame was read. Unlike the idle timer, this is not reset after a pause. */
@@ -414,8 +448,15 @@ abstract class Connection extends ByteToMessageDecoder {
     }
     if (in.readableBytes() < Frames.PREFIX_BYTES + length) {
       reserve(length);
+      long nowNs = System.nanoTime();
+      if (in.readableBytes() - countedInputBytes >= MIN_PROGRESS_BYTES) {
+        countedInputBytes = in.readableBytes();
+        lastReceivedNs = nowNs;
+      }
+      partReceived(nowNs);
       return;
     }
+    countedInputBytes = 0;
     ByteBuf content = in.slice(start + Frames.PREFIX_BYTES, length);
     if (Frames.crcOf(content) != in.getInt(start + 4)) {
       throw ProtocolException.malformed("a frame of " + length + " bytes with a wrong checksum");

@@ -113,6 +113,9 @@ abstract class DialedLink {
   /** Called when the remote node responds to a ping. */
   void pong(Pong pong) {}
 
+  /** Called when a part of a frame has arrived. */
+  void partReceived(long nowNs) {}
+
   /** Called when the channel becomes writable again. */
   abstract void writable();
 
@@ -245,6 +248,11 @@ abstract class DialedLink {
       ready = true;
       welcomed(welcome);
       tick();
+    }
+
+    @Override
+    void partReceived(long nowNs) {
+      DialedLink.this.partReceived(nowNs);
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.transport.tls.CertificateIdentity;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,9 @@ final class InboundConnection extends Connection {
   private @Nullable MessageFrames messages;
   private @Nullable ClientSession client;
   private Hello clientHello = Hello.getDefaultInstance();
+
+  /** When the incomplete frame began to arrive, or was last confirmed; 0 between frames. */
+  private long partConfirmedNs;
 
   InboundConnection(NodeContext node, Channel channel) {
     super(channel, true, node.config.limits().admission(), node.stats);
@@ -90,8 +94,23 @@ final class InboundConnection extends Connection {
     }
   }
 
+  /** A client's pings wait behind its request, so a slow one is confirmed without them. */
+  @Override
+  void partReceived(long nowNs) {
+    long intervalMs = node.config.limits().admission().pingIntervalMs() / 4;
+    if (partConfirmedNs == 0) {
+      partConfirmedNs = nowNs;
+    } else if (client != null
+        && channel.isWritable()
+        && nowNs - partConfirmedNs >= TimeUnit.MILLISECONDS.toNanos(intervalMs)) {
+      partConfirmedNs = nowNs;
+      send(FrameType.FRAME_TYPE_PONG, Pong.getDefaultInstance());
+    }
+  }
+
   @Override
   void frame(FrameType type, ByteBuf body) throws ProtocolException {
+    partConfirmedNs = 0;
     if (node.stopped) {
       return;
     }

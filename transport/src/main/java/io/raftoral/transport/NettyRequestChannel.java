@@ -10,6 +10,7 @@ import io.netty.util.concurrent.Promise;
 import io.raftoral.proto.v1.CloseCode;
 import io.raftoral.proto.v1.FrameType;
 import io.raftoral.proto.v1.Hello;
+import io.raftoral.proto.v1.Pong;
 import io.raftoral.proto.v1.RequestRefused;
 import io.raftoral.proto.v1.Welcome;
 import io.raftoral.transport.RequestFailedException.Reason;
@@ -68,6 +69,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   /** Completes after {@link #close()}, once the connection has closed. */
   private final Promise<@Nullable Void> closeCompletion =
       ImmediateEventExecutor.INSTANCE.newPromise();
+
+  private volatile long lastTransferNs = System.nanoTime();
 
   // Confined to the event loop.
   private final ArrayDeque<Pending> waiting = new ArrayDeque<>();
@@ -198,6 +201,24 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     submitted.add(pending);
     writable();
     return pending.response();
+  }
+
+  @Override
+  public boolean hasTransferredSince(long nanoTime) {
+    return lastTransferNs - nanoTime > 0;
+  }
+
+  @Override
+  void partReceived(long nowNs) {
+    lastTransferNs = nowNs;
+  }
+
+  @Override
+  void pong(Pong pong) {
+    // Without a ping's nonce, it confirms a part of a request.
+    if (pong.getNonce() == 0) {
+      lastTransferNs = System.nanoTime();
+    }
   }
 
   @Override

@@ -16,6 +16,14 @@ public interface RequestChannel extends AutoCloseable {
    */
   CompletableFuture<byte[]> request(byte[] body, Duration timeout);
 
+  /**
+   * Whether a part of a large request or response has arrived since a {@link System#nanoTime}. The
+   * node is then responsive, although other requests wait behind that transfer.
+   */
+  default boolean hasTransferredSince(long nanoTime) {
+    return false;
+  }
+
   @Override
   void close();
 }

@@ -10,6 +10,7 @@ import io.raftoral.proto.v1.FrameType;
 import io.raftoral.proto.v1.Hello;
 import io.raftoral.proto.v1.Role;
 import io.raftoral.raft.message.Message;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Malformed input closes its own connection, and affects neither the node nor other connections.
@@ -180,24 +183,27 @@ class HostileBytesTest {
     }
   }
 
-  @Test
-  void aClientThatDoesNotReadIsCutOff() throws IOException {
+  @ParameterizedTest
+  @ValueSource(ints = {60_000, 1 << 20})
+  void aClientThatDoesNotReadIsCutOff(int responseBytes) throws IOException {
     TransportLimits limits =
-        TestNode.limits()
-            .withRequests(new TransportLimits.Requests(1 << 20, 100, 100, 1 << 26, 2 << 20));
+        TestNode.limits(TestNode.NEVER_MS, 2_000)
+            .withRequests(new TransportLimits.Requests(1 << 20, 2_000, 2_000, 1 << 26, 2 << 20));
     try (TestNode limitedNode =
             TestNode.start(
                 9,
                 config -> config.withLimits(limits),
-                (body, timeoutMs, reply) -> reply.send(new byte[1 << 20]));
+                (body, timeoutMs, reply) -> reply.send(new byte[responseBytes]));
         RawConnection connection = new RawConnection(limitedNode.port())) {
       connection.hello(clientHello());
       connection.read();
-      for (int id = 1; id <= 60; id++) {
-        connection.send(
+      var requests = new ByteArrayOutputStream();
+      for (int id = 1; id <= (60 << 20) / responseBytes; id++) {
+        requests.write(
             RawConnection.bytes(
                 Frames.request(UnpooledByteBufAllocator.DEFAULT, id, 60_000, new byte[1])));
       }
+      connection.send(requests.toByteArray());
       await()
           .until(
               () -> {
@@ -205,6 +211,32 @@ class HostileBytesTest {
                 return refused.containsKey("slow_reader") || refused.containsKey("idle");
               });
       await().until(() -> limitedNode.transport.stats().clients() == 0);
+    }
+  }
+
+  @Test
+  void aFrameThatOnlyTricklesIsClosed() throws IOException {
+    try (TestNode shortTimeoutNode =
+            TestNode.start(
+                9, config -> config.withLimits(TestNode.limits(TestNode.NEVER_MS, 1_000)));
+        RawConnection connection = new RawConnection(shortTimeoutNode.port())) {
+      connection.hello(clientHello());
+      connection.read();
+      connection.send(header(4_000_000, 0));
+      await()
+          .pollInterval(Duration.ofMillis(20))
+          .until(
+              () -> {
+                if (shortTimeoutNode.transport.stats().connectionsRefused().containsKey("idle")) {
+                  return true;
+                }
+                try {
+                  connection.send(new byte[10]);
+                } catch (IOException closedMeanwhile) {
+                  // The next poll sees why.
+                }
+                return false;
+              });
     }
   }
 

@@ -96,6 +96,35 @@ class RequestTest {
   }
 
   @Test
+  void aBurstOfLargeResponsesDoesNotCloseTheConnection() {
+    TestNode node =
+        node(
+            requests(new TransportLimits.Requests(1 << 20, 100, 100, 1 << 26, 4 << 20)),
+            (body, timeoutMs, reply) -> {
+              // Responds to all at once.
+              unanswered.add(reply);
+              if (unanswered.size() == 32) {
+                unanswered.forEach(each -> each.send(new byte[1 << 20]));
+              }
+            });
+    NettyRequestChannel channel = channel(node);
+    List<CompletableFuture<String>> outcomes = new ArrayList<>();
+    for (int i = 0; i < 32; i++) {
+      outcomes.add(
+          channel
+              .request(new byte[1], LONG_TIMEOUT)
+              .handle(
+                  (_, failed) ->
+                      failed instanceof RequestFailedException known
+                          ? known.reason().name()
+                          : "served"));
+    }
+
+    assertThat(outcomes).extracting(CompletableFuture::join).containsOnly("served", "FAILED");
+    assertThat(node.transport.stats().connectionsRefused()).isEmpty();
+  }
+
+  @Test
   void concurrentRequestsReceiveTheirOwnResponses() throws InterruptedException {
     NettyRequestChannel channel = channel(echo());
     List<CompletableFuture<byte[]>> responses = new ArrayList<>();

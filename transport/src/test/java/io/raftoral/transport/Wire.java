@@ -71,6 +71,9 @@ final class Wire extends Connection implements AutoCloseable {
   void tick() {}
 
   @Override
+  void partReceived(long nowNs) {}
+
+  @Override
   void ended(End ending) {
     violation = ending;
   }

@@ -59,6 +59,12 @@ final class NetworkRequester implements Requester {
    */
   static final int MAX_STARTS_IN_FLIGHT = 1_000;
 
+  /** How many parts of large values are in flight at a time. A node can buffer them all. */
+  private static final int MAX_PARTS_IN_FLIGHT = 4;
+
+  /** The size from which a request may need more than {@link #ATTEMPT_MS} on a slow link. */
+  private static final int LARGE_REQUEST_BYTES = 64 << 10;
+
   /** The extra time that a channel gets to report its own timeout. */
   private static final long CHANNEL_GRACE_MS = 200;
 
@@ -80,6 +86,7 @@ final class NetworkRequester implements Requester {
   private final Map<HostPort, RequestChannel> reservedChannels = new ConcurrentHashMap<>();
 
   private final Semaphore startPermits = new Semaphore(MAX_STARTS_IN_FLIGHT, true);
+  private final Semaphore partPermits = new Semaphore(MAX_PARTS_IN_FLIGHT, true);
   private final NodeRoutes routes;
   private final WaitMultiplexer waits;
 
@@ -189,8 +196,12 @@ final class NetworkRequester implements Requester {
           hasLargeValue(again.start()) || ValueReference.is(again.signalJson());
       case Request.Signal signal -> ValueReference.is(signal.json());
       case Request.Query query -> ValueReference.is(query.argumentJson());
-      default -> false;
+      default -> isPart(request);
     };
+  }
+
+  private static boolean isPart(Request request) {
+    return request instanceof Request.Upload || request instanceof Request.Download;
   }
 
   /** The retry state of one request. Confined to the caller's thread. */
@@ -214,6 +225,9 @@ final class NetworkRequester implements Requester {
     /** Whether a node has responded that the awaited result is not ready. */
     private boolean sawStillRunning;
 
+    /** Whether the request or its response is known to need a long transfer. */
+    private boolean isLarge;
+
     /** What went wrong last, for the message. */
     private String problem = NO_ATTEMPT_YET;
 
@@ -221,6 +235,7 @@ final class NetworkRequester implements Requester {
       this.request = request.plain();
       this.deadline = deadline;
       bytes = ClientCodec.encode(new ClientCodec.Call(request, false));
+      isLarge = hasLargeValue(this.request) || bytes.length >= LARGE_REQUEST_BYTES;
     }
 
     Answer run() {
@@ -231,8 +246,10 @@ final class NetworkRequester implements Requester {
         }
         Answer answer =
             request instanceof Request.Start || request instanceof Request.StartAgain
-                ? attemptWithPermit(target)
-                : attempt(target);
+                ? attemptWithPermit(target, startPermits, MAX_STARTS_IN_FLIGHT + " other starts")
+                : isPart(request)
+                    ? attemptWithPermit(target, partPermits, "other large values")
+                    : attempt(target);
         if (answer != null) {
           return answer;
         }
@@ -251,15 +268,12 @@ final class NetworkRequester implements Requester {
       }
     }
 
-    private @Nullable Answer attemptWithPermit(HostPort target) {
+    private @Nullable Answer attemptWithPermit(HostPort target, Semaphore permits, String others) {
       try {
         // Under sustained overload, every start would otherwise be sent just before its deadline.
-        if (!startPermits.tryAcquire(
+        if (!permits.tryAcquire(
             deadline.leftMs() - deadline.leftMs() / 10, TimeUnit.MILLISECONDS)) {
-          throw finalFailure(
-              "this client has "
-                  + MAX_STARTS_IN_FLIGHT
-                  + " other starts in flight; try again later");
+          throw finalFailure("this client has " + others + " in flight; try again later");
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -270,17 +284,18 @@ final class NetworkRequester implements Requester {
       try {
         return attempt(target);
       } finally {
-        startPermits.release();
+        permits.release();
       }
     }
 
     /** Sends the request to one node. Returns null if another node should be tried. */
     private @Nullable Answer attempt(HostPort target) {
       long limitMs =
-          hasLargeValue(request)
+          isLarge
               ? Math.clamp(deadline.leftMs() / 2, ATTEMPT_MS, MAX_TRANSFER_ATTEMPT_MS)
               : ATTEMPT_MS;
       long timeoutMs = Math.clamp(deadline.leftMs(), 1, limitMs);
+      long lastSecondNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs - 1_000);
       try {
         byte[] reply =
             channel(channels, target)
@@ -294,6 +309,8 @@ final class NetworkRequester implements Requester {
         if (cause instanceof RequestFailedException failure
             && (failure.reason() == RequestFailedException.Reason.TIMED_OUT
                 || failure.reason() == RequestFailedException.Reason.UNREACHABLE)) {
+          // The response may have been on its way.
+          isLarge |= channel(channels, target).hasTransferredSince(lastSecondNanos);
           routes.avoid(target);
           // The deadline may leave this request no attempt on another node.
           if (target.equals(preferred)) {

@@ -104,6 +104,11 @@ public final class WatchedChannel implements RequestChannel {
     return result;
   }
 
+  @Override
+  public boolean hasTransferredSince(long nanoTime) {
+    return channel.hasTransferredSince(nanoTime);
+  }
+
   /** Schedules a check, unless an earlier one is scheduled. */
   private void scheduleCheck(long delayMs) {
     long dueNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs);
@@ -143,7 +148,8 @@ public final class WatchedChannel implements RequestChannel {
           boolean unresponsive =
               failure instanceof RequestFailedException failed
                   && failed.reason() == RequestFailedException.Reason.TIMED_OUT
-                  && lastResponseNanos - checkStartNanos < 0;
+                  && lastResponseNanos - checkStartNanos < 0
+                  && !channel.hasTransferredSince(checkStartNanos);
           if (unresponsive) {
             waiting.forEach(this::failAsHung);
           }
