@@ -12,11 +12,23 @@ public final class Texts {
 
   private static final Pattern JDBC_URL = Pattern.compile("(jdbc:[\\w-]+:).+");
 
+  private static final Pattern SECRET_PARAMETER =
+      Pattern.compile(
+          "(?i)((?:password|passwd|pwd|secret|token|accesskey|apikey|signature|sig)\\s?=).+");
+
+  /** Matches {@code :password@}. A driver may report it as part of an unknown host's name. */
+  private static final Pattern USER_INFO = Pattern.compile("(?<=\\w):(?!//)\\S{1,256}@");
+
   private Texts() {}
 
-  /** Cuts each line after the scheme of a JDBC URL, which may contain spaces and a password. */
-  public static String withoutJdbcUrls(String message) {
-    return JDBC_URL.matcher(message).replaceAll("$1…");
+  /**
+   * Removes the passwords that a message may quote from a connection string. Each line is cut after
+   * the scheme of a JDBC URL, or after {@code password=}, because a password may contain spaces.
+   */
+  public static String withoutPasswords(String message) {
+    String text = JDBC_URL.matcher(message).replaceAll("$1…");
+    text = SECRET_PARAMETER.matcher(text).replaceAll("$1…");
+    return USER_INFO.matcher(text).replaceAll(":…@");
   }
 
   /**

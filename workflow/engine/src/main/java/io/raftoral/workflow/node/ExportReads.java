@@ -91,7 +91,7 @@ final class ExportReads {
     Answer answer = Answer.unknown(request.workflowId());
     for (HistoryExporter exporter : settings.exporters().values()) {
       if (exporter instanceof JdbcExporter jdbc) {
-        try (Connection connection = jdbc.dataSource().getConnection()) {
+        try (Connection connection = connect(jdbc)) {
           int timeoutMs = connection.getNetworkTimeout();
           connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MS);
           try {
@@ -107,12 +107,21 @@ final class ExportReads {
         } catch (SQLException | IOException failed) {
           // The exporter may create its table only with the first run.
           if (!(failed instanceof SQLException sql && UNDEFINED_TABLE.equals(sql.getSQLState()))) {
-            answer = unavailable(Texts.withoutJdbcUrls(String.valueOf(failed.getMessage())));
+            answer = unavailable(Texts.withoutPasswords(String.valueOf(failed.getMessage())));
           }
         }
       }
     }
     return answer;
+  }
+
+  private static Connection connect(JdbcExporter jdbc) throws SQLException {
+    try {
+      return jdbc.dataSource().getConnection();
+    } catch (RuntimeException misconfigured) {
+      // A pool reports a URL that no driver accepts in this way, and quotes it.
+      throw new SQLException(misconfigured);
+    }
   }
 
   private Answer read(Connection connection, RowKey key, Request read, Deadline deadline)

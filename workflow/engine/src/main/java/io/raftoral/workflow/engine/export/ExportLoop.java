@@ -14,6 +14,8 @@ import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.ExportReader;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -213,7 +215,7 @@ final class ExportLoop {
     long pauseMs = backoffMs;
     backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
     if (pauseMs == MIN_BACKOFF_MS) {
-      LOG.warn("exporter {} failed, and will retry", name, failed);
+      LOG.warn("exporter {} failed, and will retry: {}", name, trace(failed));
     } else if (pauseMs == MAX_BACKOFF_MS) {
       boolean reported = failure != null;
       failure =
@@ -222,13 +224,20 @@ final class ExportLoop {
               + " cannot export "
               + (firstOfBatch == null ? "its next run" : firstOfBatch)
               + ": "
-              + Texts.start(Texts.withoutJdbcUrls(failed.toString()), MAX_ERROR_CHARS)
+              + Texts.start(Texts.withoutPasswords(failed.toString()), MAX_ERROR_CHARS)
               + ". Finished runs are kept until you repair the destination, skip the run (raftoral cluster skip-export) or detach the exporter (raftoral cluster detach-exporter)";
       if (!reported) {
-        LOG.error("{}", failure, failed);
+        LOG.error("{}\n{}", failure, trace(failed));
       }
     }
     return pauseMs;
+  }
+
+  /** A logger must not get the exception itself, because it or a cause may quote a password. */
+  private static String trace(Throwable failed) {
+    StringWriter trace = new StringWriter();
+    failed.printStackTrace(new PrintWriter(trace));
+    return Texts.withoutPasswords(trace.toString().stripTrailing());
   }
 
   /** Proposes a command until it is applied, or the term is over. */
