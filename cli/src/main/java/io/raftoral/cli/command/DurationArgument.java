@@ -12,6 +12,10 @@ public final class DurationArgument implements ITypeConverter<Duration> {
 
   @Override
   public Duration convert(String text) {
+    String warning = Durations.monthsWarning(text);
+    if (warning != null) {
+      System.err.println("warning: " + text + " " + warning);
+    }
     try {
       return Durations.parse(text);
     } catch (IllegalArgumentException e) {

@@ -1,5 +1,7 @@
 package io.raftoral.spring.boot;
 
+import io.raftoral.workflow.base.Durations;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -23,7 +26,7 @@ import org.springframework.util.ClassUtils;
 /**
  * Detects misspelt properties and durations without a unit. Spring ignores unknown names, so {@code
  * raftoral.encryption-key} would leave values unencrypted, and it reads a bare number as
- * milliseconds.
+ * milliseconds and {@code 1M} as one minute.
  */
 final class SettingChecks {
   private static final ConfigurationPropertyName ROOT_PREFIX =
@@ -43,7 +46,11 @@ final class SettingChecks {
   /** The type of every valid property, by name. */
   private final Map<ConfigurationPropertyName, Class<?>> propertyTypes = new LinkedHashMap<>();
 
-  private SettingChecks() {
+  private final List<Pattern> elementDurations = new ArrayList<>();
+  private final Environment environment;
+
+  private SettingChecks(Environment environment) {
+    this.environment = environment;
     add(ROOT_PREFIX, RaftoralProperties.class);
     add(ROOT_PREFIX.append("export"), ExportProperties.class);
     add(ROOT_PREFIX, MembershipProperties.class);
@@ -68,12 +75,20 @@ final class SettingChecks {
       } else {
         propertyTypes.put(name, each.getType());
       }
+      if (each.getGenericType() instanceof ParameterizedType generic
+          && List.of(generic.getActualTypeArguments()).getLast() instanceof Class<?> element
+          && element.isRecord()) {
+        Stream.of(element.getRecordComponents())
+            .filter(inner -> inner.getType() == Duration.class)
+            .map(inner -> withoutSeparators(name) + ".+" + inner.getName().toLowerCase(Locale.ROOT))
+            .forEach(pattern -> elementDurations.add(Pattern.compile(pattern)));
+      }
     }
   }
 
   /** Returns a message for each problem. */
   static List<String> of(Environment environment) {
-    SettingChecks checks = new SettingChecks();
+    SettingChecks checks = new SettingChecks(environment);
     List<String> problems = new ArrayList<>();
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       if (source instanceof IterableConfigurationPropertySource iterable) {
@@ -116,15 +131,22 @@ final class SettingChecks {
                           (withoutSeparators(name).length() - ROOT_PREFIX.toString().length()) / 4)
                   ? ": write " + closestName
                   : ""));
-    } else if (type == Duration.class
-        && String.valueOf(property.getValue()).strip().matches("[1-9]\\d*")) {
-      problems.add(
-          name
-              + "="
-              + property.getValue()
-              + origin
-              + " has no unit, and means milliseconds: write one, as in 30s or 30d");
+    } else if (type == Duration.class || isDurationOfElement(name)) {
+      String value = environment.resolvePlaceholders(String.valueOf(property.getValue()));
+      String problem =
+          value.strip().matches("[1-9]\\d*")
+              ? "has no unit, and means milliseconds: write one, as in 30s or 30d"
+              : Durations.monthsWarning(value);
+      if (problem != null) {
+        problems.add(name + "=" + value + origin + " " + problem);
+      }
     }
+  }
+
+  /** Whether this is a duration in an element of a list or map, such as a retention rule. */
+  private boolean isDurationOfElement(ConfigurationPropertyName name) {
+    String text = withoutSeparators(name);
+    return elementDurations.stream().anyMatch(each -> each.matcher(text).matches());
   }
 
   /**

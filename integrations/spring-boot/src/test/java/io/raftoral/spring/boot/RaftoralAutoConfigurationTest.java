@@ -291,6 +291,9 @@ class RaftoralAutoConfigurationTest {
         .withPropertyValues(
             "raftoral.encryption-key=keys",
             "raftoral.client.timeout=30000",
+            "raftoral.retention=${month:1M}",
+            "raftoral.retention-rules[0].type=Checkout",
+            "raftoral.retention-rules[0].period=6M",
             "raftoral.labels[0]=gpu",
             "raftoral.dataDir=" + directory,
             "raftoral.transactions.create-tables=true",
@@ -307,6 +310,8 @@ class RaftoralAutoConfigurationTest {
                     .containsExactlyInAnyOrder(
                         "raftoral.retension is not a Raftoral property, and is ignored: write raftoral.retention",
                         "raftoral.encryption-key is not a Raftoral property, and is ignored: write raftoral.encryption-keys",
+                        "raftoral.retention=1M means minutes, not months: write 30d, or 1m for minutes",
+                        "raftoral.retention-rules[0].period=6M means minutes, not months: write 180d, or 6m for minutes",
                         "raftoral.own.thing is not a Raftoral property, and is ignored",
                         "raftoral.client.timeout=30000 has no unit, and means milliseconds: write one, as in 30s or 30d"));
   }

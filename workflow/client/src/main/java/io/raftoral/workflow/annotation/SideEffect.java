@@ -77,8 +77,8 @@ public @interface SideEffect {
   Class<? extends Throwable>[] notOn() default {};
 
   /**
-   * The timeout of each attempt, such as {@code 10s}, {@code 500ms}, {@code 2m}, {@code 1h} or an
-   * ISO 8601 duration. Empty means no timeout.
+   * The timeout of each attempt, such as {@code 10s}, {@code 500ms}, {@code 1h30m}, {@code 2w} or
+   * an ISO 8601 duration. Empty means no timeout.
    */
   String timeout() default "";
 

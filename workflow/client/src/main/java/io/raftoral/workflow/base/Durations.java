@@ -6,41 +6,80 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Parses and formats durations, as numbers with units or in ISO 8601. */
 public final class Durations {
-  /** Matches the units that must be converted before ISO 8601 parsing. */
-  private static final Pattern NOT_ISO = Pattern.compile("(\\d{1,9})(ms|d)");
+  /** Matches weeks, days, a time that ISO 8601 can parse, and milliseconds. */
+  private static final Pattern UNITS =
+      Pattern.compile(
+          "(?:(\\d{1,9})w)?(?:(\\d{1,9})d)?(.*?)(?:(?<![\\d.,])(\\d{1,9})ms)?",
+          Pattern.CASE_INSENSITIVE);
+
+  /** Matches an ISO 8601 duration with weeks, which {@link Duration#parse} lacks. */
+  private static final Pattern ISO_WEEKS =
+      Pattern.compile("P(\\d{1,9})W(.*)", Pattern.CASE_INSENSITIVE);
 
   private Durations() {}
 
   /**
-   * Parses a duration such as {@code 500ms}, {@code 10s}, {@code 1h30m}, {@code 7d} or {@code
-   * PT10S}.
+   * Parses a duration such as {@code 500ms}, {@code 10s}, {@code 1h30m}, {@code 7d}, {@code 2w} or
+   * {@code PT10S}.
    *
    * @throws IllegalArgumentException if it is malformed or negative
    */
   public static Duration parse(String text) {
     String compact = text.replaceAll("\\s", "");
-    Matcher matcher = NOT_ISO.matcher(compact);
-    if (matcher.matches()) {
-      long number = Long.parseLong(matcher.group(1));
-      return matcher.group(2).equals("d") ? Duration.ofDays(number) : Duration.ofMillis(number);
-    }
     try {
       Duration duration =
-          Duration.parse(
-              compact.toUpperCase(Locale.ROOT).startsWith("P") ? compact : "PT" + compact);
+          compact.toUpperCase(Locale.ROOT).startsWith("P")
+              ? parseIso(compact)
+              : parseUnits(compact);
       if (!duration.isNegative()) {
         return duration;
       }
-    } catch (DateTimeParseException e) {
+    } catch (DateTimeParseException | ArithmeticException e) {
       // Reported below.
     }
     throw new IllegalArgumentException(
         "\""
             + text
             + "\" is not a valid duration; write a number and a unit (500ms, 10s, 2m, 1h, 7d), or PT10S");
+  }
+
+  private static Duration parseIso(String text) {
+    Matcher weeks = ISO_WEEKS.matcher(text);
+    if (!weeks.matches()) {
+      return Duration.parse(text);
+    }
+    Duration rest = weeks.group(2).isEmpty() ? Duration.ZERO : Duration.parse("P" + weeks.group(2));
+    return rest.plusDays(7 * number(weeks, 1));
+  }
+
+  private static Duration parseUnits(String text) {
+    Matcher units = UNITS.matcher(text);
+    if (text.isEmpty() || !units.matches()) {
+      return Duration.parse("PT" + text);
+    }
+    Duration time =
+        units.group(3).isEmpty() ? Duration.ZERO : Duration.parse("PT" + units.group(3));
+    return time.plusDays(7 * number(units, 1) + number(units, 2)).plusMillis(number(units, 4));
+  }
+
+  private static long number(Matcher matcher, int group) {
+    return matcher.group(group) == null ? 0 : Long.parseLong(matcher.group(group));
+  }
+
+  /** Returns a warning if a duration was probably meant in months, and otherwise null. */
+  public static @Nullable String monthsWarning(String text) {
+    String number = text.strip().replaceFirst("\\s*M$", "");
+    return number.equals(text.strip()) || !number.matches("[1-9]\\d{0,5}")
+        ? null
+        : "means minutes, not months: write "
+            + 30 * Integer.parseInt(number)
+            + "d, or "
+            + number
+            + "m for minutes";
   }
 
   /** Formats whole milliseconds in a form that {@link #parse} accepts, such as {@code 90m}. */
