@@ -91,14 +91,6 @@ final class StartTable {
           options.queue());
     }
 
-    private static String json(StartSignal signal) {
-      return signal.json()
-          ? String.valueOf(signal.value())
-          : Payloads.text(
-              Payloads.ofRequests()
-                  .encode("the value of signal " + signal.name(), Object.class, signal.value()));
-    }
-
     /**
      * Rebuilds the options. A start may be sent more than once, so it gets a request ID unless its
      * workflow ID is enough to deduplicate it.
@@ -123,6 +115,14 @@ final class StartTable {
   }
 
   private StartTable() {}
+
+  static String json(StartSignal signal) {
+    return signal.json()
+        ? String.valueOf(signal.value())
+        : Payloads.text(
+            Payloads.ofRequests()
+                .encode("the value of signal " + signal.name(), Object.class, signal.value()));
+  }
 
   /** Inserts a start. Encrypted values stay sealed until they reach the cluster. */
   static void insert(

@@ -7,6 +7,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.StartSignal;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Workflow;
@@ -23,6 +24,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,7 +73,10 @@ public final class Transactions extends WorkflowStarts {
   private final DataSource database;
   private final TransactionScope scope;
   private final Duration retryTimeout;
-  private final int maxPayloadBytes;
+
+  /** Null unless the application has set it. */
+  private final @Nullable Integer maxPayloadBytes;
+
   private final Envelopes envelopes;
   private final StartOutbox outbox;
   private final StepTable steps = new StepTable();
@@ -80,7 +85,7 @@ public final class Transactions extends WorkflowStarts {
       DataSource database,
       TransactionScope scope,
       Duration retryTimeout,
-      int maxPayloadBytes,
+      @Nullable Integer maxPayloadBytes,
       StartOutbox outbox,
       Envelopes envelopes) {
     this.outbox = outbox;
@@ -108,7 +113,7 @@ public final class Transactions extends WorkflowStarts {
         database,
         scope,
         DEFAULT_PATIENCE,
-        DEFAULT_MAX_PAYLOAD_BYTES,
+        null,
         new StartOutbox(ClusterIdentity.UNKNOWN),
         Envelopes.NONE);
   }
@@ -161,8 +166,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Returns a copy with the given size limit for step results and workflow inputs. Use the same
-   * value as for {@code NodeBuilder.maxPayloadBytes}.
+   * Returns a copy with the given size limit for step results, workflow inputs and start signals.
+   * Use the same value as for {@code NodeBuilder.maxPayloadBytes}.
    */
   public Transactions withMaxPayloadBytes(int changed) {
     return new Transactions(database, scope, retryTimeout, changed, outbox, envelopes);
@@ -412,18 +417,36 @@ public final class Transactions extends WorkflowStarts {
         what, Payloads.text(Payloads.ofRequests().trusted().encode(what, type, value)));
   }
 
+  private void checkStart(String id, String input, StartOptions options) {
+    checkSize("the input of workflow \"" + id + "\"", input);
+    StartSignal signal = options.signal();
+    if (signal == null) {
+      return;
+    }
+    String what = "the value of signal " + signal.name() + " for workflow \"" + id + "\"";
+    String json = StartTable.json(signal);
+    if (maxPayloadBytes != null) {
+      checkSize(what, json);
+    } else if (json.getBytes(StandardCharsets.UTF_8).length > DEFAULT_MAX_PAYLOAD_BYTES) {
+      // The cluster may have a higher limit, or a payload store.
+      LOG.warn(
+          "{} exceeds the default limit of {} bytes. Unless the cluster allows more, the start will end in failedStarts()."
+              + " Call withMaxPayloadBytes with the cluster's limit, so that such a start is refused before it commits",
+          what,
+          DEFAULT_MAX_PAYLOAD_BYTES);
+    }
+  }
+
   private String checkSize(String what, String json) {
-    int bytes =
-        json.length() > maxPayloadBytes
-            ? json.length()
-            : json.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > maxPayloadBytes) {
+    int max = Objects.requireNonNullElse(maxPayloadBytes, DEFAULT_MAX_PAYLOAD_BYTES);
+    int bytes = json.length() > max ? json.length() : json.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes > max) {
       throw new LimitExceededException(
           what
               + " has "
               + bytes
               + " bytes, but the limit is "
-              + maxPayloadBytes
+              + max
               + ": store large data in your own tables; nothing was committed");
     }
     return json;
@@ -545,7 +568,7 @@ public final class Transactions extends WorkflowStarts {
     return new WorkflowStarts() {
       @Override
       void record(String type, String id, String input, StartOptions options) {
-        checkSize("the input of workflow \"" + id + "\"", input);
+        checkStart(id, input, options);
         try {
           if (connection.getAutoCommit()) {
             throw new IllegalStateException(
@@ -565,7 +588,7 @@ public final class Transactions extends WorkflowStarts {
 
   @Override
   void record(String type, String id, String input, StartOptions options) {
-    checkSize("the input of workflow \"" + id + "\"", input);
+    checkStart(id, input, options);
     try {
       scope.<@Nullable Void, RuntimeException>join(
           connection -> {

@@ -432,6 +432,28 @@ abstract class StartsContract {
   }
 
   @Test
+  void aSignalAboveAnExplicitLimitIsRefusedBeforeTheCommit() {
+    StartOptions large = StartOptions.DEFAULT.withSignal("word", "x".repeat(200));
+    Transactions limited = transactions.withMaxPayloadBytes(100);
+    assertThatThrownBy(
+            () ->
+                limited.<@Nullable Void, RuntimeException>inTransaction(
+                    connection -> {
+                      assertThatThrownBy(
+                              () ->
+                                  limited
+                                      .joining(connection)
+                                      .with(large)
+                                      .start(AWAITS_SIGNAL, "large", "a"))
+                          .isInstanceOf(LimitExceededException.class);
+                      limited.with(large).start(AWAITS_SIGNAL, "large", "a");
+                      return null;
+                    }))
+        .isInstanceOf(LimitExceededException.class)
+        .hasMessageContaining("the value of signal word for workflow \"large\" has 202 bytes");
+  }
+
+  @Test
   void startsCanJoinApplicationManagedTransactions() throws SQLException {
     try (StartDispatcher dispatcher = transactions.dispatch(client);
         Connection connection = source().getConnection()) {
