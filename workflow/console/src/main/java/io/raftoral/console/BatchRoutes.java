@@ -91,7 +91,7 @@ final class BatchRoutes {
             start.reason(),
             start.position(),
             start.signal(),
-            start.value(),
+            call.value("/value"),
             // Released programs may pass onlyIfSafe with a retry, which ignores it.
             action == BatchAction.RETRY_STEP ? start.skipWarned() : start.onlyIfSafe(),
             start.step());

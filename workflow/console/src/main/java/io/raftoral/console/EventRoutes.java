@@ -216,7 +216,12 @@ final class EventRoutes {
     }
 
     private void send(String event, byte[] json) throws IOException {
-      write("event: " + event + "\ndata: " + new String(json, StandardCharsets.UTF_8) + "\n\n");
+      write(
+          "event: "
+              + event
+              + "\ndata: "
+              + Json.oneLine(new String(json, StandardCharsets.UTF_8))
+              + "\n\n");
     }
 
     private void write(String text) throws IOException {

@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -220,7 +221,8 @@ final class RunRoutes {
           client.handle(id).result(Duration.ofSeconds(seconds == 0 ? MAX_WAIT_SECONDS : seconds));
       return Json.ok(new ResultView(id, RunStatus.COMPLETED, Values.of(call).show(result), null));
     } catch (WorkflowFailedException failed) {
-      return Json.ok(new ResultView(id, failed.status(), null, FailureView.of(failed)));
+      return Json.ok(
+          new ResultView(id, failed.status(), null, FailureView.of(failed, Values.of(call))));
     } catch (StillRunningException running) {
       return running(id);
     }
@@ -444,24 +446,37 @@ final class RunRoutes {
     }
   }
 
-  /** Why a run has ended without a result. */
-  record FailureView(String type, @Nullable String message, @Nullable String trace) {
+  /**
+   * Why a run has ended without a result.
+   *
+   * @param fields the exception's fields, which a run's description lacks
+   */
+  record FailureView(
+      String type,
+      @Nullable String message,
+      @Nullable String trace,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Payload> fields) {
 
     /** The failure of a run, null if it has none. */
     static @Nullable FailureView of(RunDescription run) {
       String type = run.failureType();
-      return type == null ? null : new FailureView(type, run.failureMessage(), run.failureTrace());
+      return type == null
+          ? null
+          : new FailureView(type, run.failureMessage(), run.failureTrace(), Map.of());
     }
 
-    static FailureView of(WorkflowFailedException failed) {
+    static FailureView of(WorkflowFailedException failed, Values values) {
       StringWriter trace = new StringWriter();
+      Map<String, Payload> fields = new TreeMap<>();
       if (failed.getCause() instanceof RecordedException recorded) {
+        recorded.fields().forEach((name, json) -> fields.put(name, values.show(json)));
         recorded.printStackTrace(new PrintWriter(trace));
       }
       return new FailureView(
           failed.failureType(),
           failed.failureMessage(),
-          trace.toString().isEmpty() ? null : trace.toString().stripTrailing());
+          trace.toString().isEmpty() ? null : trace.toString().stripTrailing(),
+          fields);
     }
   }
 

@@ -142,7 +142,7 @@ final class ScheduleRoutes {
       throw ProblemException.badRequest(
           "the body needs \"type\", and either \"cron\" or \"everyMs\"");
     }
-    String input = String.valueOf(Objects.requireNonNullElse(request.input(), "null"));
+    String input = call.value("/input");
     Shell shell =
         shell("schedule create", call).option("type", request.type()).json("input", input);
     ScheduleTiming timing;

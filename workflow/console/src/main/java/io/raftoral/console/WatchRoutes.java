@@ -91,7 +91,8 @@ final class WatchRoutes {
       try {
         page = reader.changes(call.path("id"), name, after, wait);
       } catch (WorkflowFailedException failed) {
-        return new PageView(List.of(), after, new EndView(failed.status(), FailureView.of(failed)));
+        return new PageView(
+            List.of(), after, new EndView(failed.status(), FailureView.of(failed, values)));
       }
       List<ChangeView> changes = new ArrayList<>();
       for (Change<String> change : page.changes()) {

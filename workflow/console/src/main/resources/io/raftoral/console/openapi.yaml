@@ -1660,6 +1660,7 @@ components:
         type: {type: string, description: "Class of the exception"}
         message: {type: [string, "null"]}
         trace: {type: [string, "null"], description: "The stack trace, including causes"}
+        fields: {type: object, additionalProperties: true, description: "The exception's own fields by name, as values. Only a result and the end of a watch have them"}
 
     RunDetail:
       allOf:

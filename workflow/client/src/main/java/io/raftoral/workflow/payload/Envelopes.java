@@ -45,6 +45,12 @@ public final class Envelopes {
       Pattern.compile(
           "encrypted\\(([A-Za-z0-9._-]{1,64}):([A-Za-z0-9_-]++)(?::([A-Za-z0-9_-]++))?+(\\)|…|$)");
 
+  /**
+   * Twelve bytes, the length of a nonce alone. If something shorter looks like an envelope and does
+   * not open, it is the application's own text, such as {@code encrypted(aes:256)}.
+   */
+  private static final int MIN_CIPHERTEXT_CHARS = 16;
+
   private static final Pattern KEY_ID = Pattern.compile("encrypted\\(([A-Za-z0-9._-]{1,64}):");
 
   private static final Pattern PLACEHOLDER =
@@ -549,9 +555,12 @@ public final class Envelopes {
     }
   }
 
-  /** Prepares a string with embedded envelopes, such as a stack trace, for display. */
+  /**
+   * Prepares a string with embedded envelopes, such as a stack trace, for display. JSON is returned
+   * unchanged, because a value is only ever sealed as a whole.
+   */
   public String showText(String text) {
-    return text.contains(PREFIX)
+    return text.contains(PREFIX) && !JsonTrees.isJson(text)
         ? EMBEDDED_ENVELOPE
             .matcher(text)
             .replaceAll(match -> Matcher.quoteReplacement(shown(match)))
@@ -562,6 +571,9 @@ public final class Envelopes {
     boolean complete = match.group(4).equals(")");
     Parts parts = complete ? parts(match.group(1), match.group(2), "") : null;
     String value = parts == null ? null : opened(parts);
+    if (value == null && complete && match.group(2).length() < MIN_CIPHERTEXT_CHARS) {
+      return match.group();
+    }
     return value != null
         ? value
         : parts == null

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.databind.util.RawValue;
@@ -22,6 +23,15 @@ final class JsonTrees {
   static Object parse(byte[] json) {
     try (JsonParser parser = Mappers.FORMAT_6.createParser(JsonBytes.padded(json))) {
       return parser.nextToken() == null ? NULL : read(parser);
+    }
+  }
+
+  /** Whether a string is exactly one JSON value. */
+  static boolean isJson(String text) {
+    try (JsonParser parser = Mappers.FORMAT_6.createParser(text + " ")) {
+      return parser.nextToken() != null && parser.skipChildren().nextToken() == null;
+    } catch (JacksonException malformed) {
+      return false;
     }
   }
 

@@ -232,8 +232,12 @@ final class Thrown {
     } catch (RuntimeException | Error failed) {
       return;
     }
+    int callerStart = lines.size();
     for (StackTraceElement frame : Arrays.asList(trace).subList(0, engineFrameIndex(trace))) {
       String line = line(frame);
+      if (callerStart == 0 && isEngine(line)) {
+        callerStart = lines.size();
+      }
       // The names of lambda classes differ between processes.
       boolean isOmitted =
           line.contains("$$Lambda")
@@ -245,10 +249,23 @@ final class Thrown {
         lines.add(line);
       }
     }
+    dropIfRepeated(lines.subList(0, callerStart), lines.subList(callerStart, lines.size()));
     if (lines.isEmpty()
         && trace.length > 0
         && !trace[0].getClassName().startsWith("io.raftoral.workflow.engine.")) {
       lines.add(line(trace[0]));
+    }
+  }
+
+  /**
+   * A side effect's exception gets the frames of the workflow code that called it. It has them
+   * already if the body ran on the workflow's thread.
+   */
+  private static void dropIfRepeated(List<String> body, List<String> caller) {
+    // Woven wrappers have no line number, and the body's frames omit them.
+    List<String> numbered = caller.stream().filter(line -> line.contains(":")).toList();
+    if (!numbered.isEmpty() && Collections.indexOfSubList(body, numbered) >= 0) {
+      caller.clear();
     }
   }
 

@@ -19,8 +19,10 @@ import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.core.filter.FilteringParserDelegate;
 import tools.jackson.core.filter.JsonPointerBasedFilter;
 import tools.jackson.core.filter.TokenFilter;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.cfg.JsonNodeFeature;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.UnrecognizedPropertyException;
@@ -70,7 +72,12 @@ public final class Json {
 
   /** Serializes a view as one line of newline-delimited JSON. */
   public static byte[] line(Object view) {
-    return (MAPPER.writeValueAsString(view) + "\n").getBytes(StandardCharsets.UTF_8);
+    return (oneLine(MAPPER.writeValueAsString(view)) + "\n").getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Removes the line breaks that workflow values bring along. In JSON they are only whitespace. */
+  public static String oneLine(String json) {
+    return json.replace('\n', ' ').replace('\r', ' ');
   }
 
   /** Returns whether a string is exactly one JSON value. */
@@ -92,17 +99,31 @@ public final class Json {
    * reads.
    */
   static String extract(String document, String pointer) {
-    StringWriter json = new StringWriter();
     try (JsonParser parser =
-            new FilteringParserDelegate(
-                MAPPER.createParser(document),
-                new JsonPointerBasedFilter(pointer),
-                TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
-                false);
-        JsonGenerator out = MAPPER.createGenerator(json)) {
-      if (parser.nextToken() == null) {
-        return "null";
-      }
+        new FilteringParserDelegate(
+            MAPPER.createParser(document),
+            new JsonPointerBasedFilter(pointer),
+            TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
+            false)) {
+      return parser.nextToken() == null ? "null" : copy(parser);
+    }
+  }
+
+  /** Reads a property as its JSON, with numbers as they are spelled. */
+  public static final class Verbatim extends ValueDeserializer<String> {
+    /** Called by Jackson. */
+    public Verbatim() {}
+
+    @Override
+    public String deserialize(JsonParser parser, DeserializationContext context) {
+      return copy(parser);
+    }
+  }
+
+  /** Returns the value that starts at the current token. */
+  private static String copy(JsonParser parser) {
+    StringWriter json = new StringWriter();
+    try (JsonGenerator out = MAPPER.createGenerator(json)) {
       do {
         if (parser.currentToken().isNumeric()) {
           out.writeNumber(parser.getString());
