@@ -1,6 +1,8 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.ReplicatedList;
+import io.raftoral.workflow.ReplicatedMap;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.base.EditionFeature;
@@ -10,12 +12,14 @@ import io.raftoral.workflow.payload.UnwrittenFields;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +55,7 @@ final class PayloadChecks {
         .filter(each -> !each.isBridged())
         .forEach(each -> checks.method(each.method(), each.arguments(), each.returned()));
     Set<Type> exchanged = Set.copyOf(checks.seen);
+    PayloadChecks collections = new PayloadChecks(checks.edition);
     for (Class<?> each = workflow.type();
         each != null && each != Object.class;
         each = each.getSuperclass()) {
@@ -66,8 +71,18 @@ final class PayloadChecks {
           checks.check(
               "field " + each.getSimpleName() + "." + field.getName(),
               Generics.resolve(workflow.type(), field.getGenericType()));
+        } else if (field.getType() == ReplicatedMap.class
+            || field.getType() == ReplicatedList.class) {
+          collections.collection(
+              "field " + each.getSimpleName() + "." + field.getName(),
+              Generics.resolve(workflow.type(), field.getGenericType()));
         }
       }
+    }
+    if (EditionFeature.CHECKED_COLLECTIONS.isIn(checks.edition)) {
+      checks.problems.addAll(collections.problems);
+    } else {
+      collections.problems.forEach(each -> LintWarnings.warn(LOG, each));
     }
     if (!checks.problems.isEmpty()) {
       throw new ConfigurationException(
@@ -95,6 +110,38 @@ final class PayloadChecks {
           arguments.types().get(i));
     }
     check("what " + displayName(method) + " returns", returned.type());
+  }
+
+  /** Checks the keys and elements of a replicated list or map. */
+  private void collection(String what, Type type) {
+    if (!(type instanceof ParameterizedType generic)) {
+      return;
+    }
+    List<Type> arguments = List.of(generic.getActualTypeArguments());
+    try {
+      String keys =
+          generic.getRawType() == ReplicatedMap.class ? checkKeys(arguments.getFirst()) : "";
+      if (!keys.isEmpty()) {
+        problems.add(what + ": " + keys);
+      }
+      check(what, arguments.getLast());
+    } catch (RuntimeException | LinkageError noSample) {
+      // Each assignment is checked anyway.
+      LOG.debug("{} cannot be checked", what, noSample);
+    }
+  }
+
+  /** Returns why a map with such keys cannot be stored; empty if it can. */
+  private static String checkKeys(Type key) {
+    if (key instanceof Class<?> plain
+        && Modifier.isFinal(plain.getModifiers())
+        && !Comparable.class.isAssignableFrom(plain)) {
+      return "every node must write the keys in the same order, so let "
+          + plain.getSimpleName()
+          + " implement Comparable, or use strings as keys";
+    }
+    return NEWEST_FORMAT.roundTrip(
+        new Generics.Parameterized(Map.class, List.of(key, String.class), null));
   }
 
   /**

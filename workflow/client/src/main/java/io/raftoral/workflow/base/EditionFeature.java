@@ -121,10 +121,16 @@ public enum EditionFeature {
   /** Side effects use their run's chat memory, and never the application's. */
   PRIVATE_CHAT_MEMORY(3),
 
+  /** Untyped numbers keep their digits, and a number that does not fit its type is rejected. */
+  EXACT_NUMBERS(3),
+
   // Edition 3: features of the deployed code.
 
   /** Every side effect needs a timeout, a total timeout or a heartbeat timeout. */
   REQUIRED_TIME_LIMITS(3),
+
+  /** Registration rejects a replicated list or map whose contents cannot be stored. */
+  CHECKED_COLLECTIONS(3),
 
   /** A side effect that states nothing else is retried, and finishes after a cancellation. */
   SAFE_STEP_DEFAULTS(3),

@@ -166,7 +166,7 @@ final class Elements extends ValueSerializerModifier {
     Object sample = sorted.getFirst();
     boolean isEighth = context.getAttribute(EIGHTH) instanceof Boolean isSet && isSet;
     Comparator<@Nullable Object> byJson =
-        Comparator.comparing(each -> each == null ? "" : Mappers.text(each, isEighth));
+        Comparator.comparing(each -> each == null ? "" : Mappers.sortKey(each, context));
     if (sample == null || sample instanceof Comparable) {
       try {
         var natural =

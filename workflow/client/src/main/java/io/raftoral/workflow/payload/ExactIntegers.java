@@ -96,7 +96,7 @@ final class ExactIntegers extends ValueDeserializerModifier {
       if (parser.hasToken(JsonToken.VALUE_NUMBER_INT)) {
         return super.deserialize(parser, context);
       }
-      JsonParser exact = new ExactNumbers(parser);
+      JsonParser exact = new ExactNumbers(parser, context);
       // This deserializer would ask the parser for a decimal, and truncate that.
       return getDelegatee() instanceof NumberDeserializers.BigIntegerDeserializer
               && parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)

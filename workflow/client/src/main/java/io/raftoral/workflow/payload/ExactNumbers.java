@@ -6,8 +6,10 @@ import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.io.NumberInput;
 import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
@@ -21,8 +23,19 @@ final class ExactNumbers extends JsonParserDelegate {
   /** Limits integers with an exponent, where a few characters could expand to gigabytes. */
   private static final int MAX_BITS = 1 << 16;
 
-  ExactNumbers(JsonParser parser) {
+  /** The attribute of a reader that keeps the digits of every untyped number. */
+  static final String KEEPS_DIGITS = "raftoral.digits";
+
+  private final boolean keepsDigits;
+
+  ExactNumbers(JsonParser parser, boolean keepsDigits) {
     super(parser);
+    this.keepsDigits = keepsDigits;
+  }
+
+  /** Wraps a parser, with the rules of the reader that uses it. */
+  ExactNumbers(JsonParser parser, DeserializationContext context) {
+    this(parser, context.getAttribute(KEEPS_DIGITS) instanceof Boolean isSet && isSet);
   }
 
   /** Whether this parser is needed: the JSON has a digit followed by a dot or an exponent. */
@@ -104,16 +117,43 @@ final class ExactNumbers extends JsonParserDelegate {
 
   @Override
   public NumberTypeFP getNumberTypeFP() {
-    return isFraction() && Decimal.hasMarker(delegate.getString())
-        ? NumberTypeFP.BIG_DECIMAL
-        : super.getNumberTypeFP();
+    return isDecimal() ? NumberTypeFP.BIG_DECIMAL : super.getNumberTypeFP();
   }
 
   @Override
   public Number getNumberValue() {
-    return isFraction() && Decimal.hasMarker(delegate.getString())
-        ? delegate.getDecimalValue()
-        : super.getNumberValue();
+    return isDecimal() ? delegate.getDecimalValue() : super.getNumberValue();
+  }
+
+  /** Jackson buffers some properties with this, such as those before a type name. */
+  @Override
+  public Object getNumberValueDeferred() {
+    return keepsDigits && isDecimal() ? delegate.getDecimalValue() : super.getNumberValueDeferred();
+  }
+
+  /** Whether the current token is a number that an untyped position reads as a decimal. */
+  private boolean isDecimal() {
+    if (!isFraction()) {
+      return false;
+    }
+    String number = delegate.getString();
+    return Decimal.hasMarker(number) || keepsDigits && !isDouble(number);
+  }
+
+  /** Whether a double has all digits of a number, including its trailing zeros. */
+  private boolean isDouble(String number) {
+    double rounded = Double.parseDouble(number);
+    try {
+      BigDecimal exact = NumberInput.parseBigDecimal(number, true);
+      if (!Double.isFinite(rounded)) {
+        return false;
+      }
+      BigDecimal shortest = BigDecimal.valueOf(rounded);
+      // Other languages write 10000000.0 where Java writes 1.0E7.
+      return exact.scale() <= Math.max(1, shortest.scale()) && exact.compareTo(shortest) == 0;
+    } catch (NumberFormatException outOfRange) {
+      throw new StreamReadException(this, "a number has an exponent that is out of range");
+    }
   }
 
   /** Whether this declared type can hold any kind of number. */

@@ -384,6 +384,13 @@ public final class ExceptionFields {
     return fields;
   }
 
+  /** Returns the names of the fields that Jackson's annotations exclude from the JSON. */
+  static Set<String> ignoredByAnnotations(Class<?> type) {
+    Map<String, Field> ignored = fields(type);
+    BeanFields.of(type).state().forEach(field -> ignored.values().remove(field.getAnnotated()));
+    return ignored.keySet();
+  }
+
   /** Whether a class itself declares how it is serialized. */
   static boolean customizesSerialization(Class<?> type) {
     return Arrays.stream(type.getDeclaredMethods())

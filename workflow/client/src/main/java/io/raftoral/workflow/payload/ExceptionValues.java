@@ -40,6 +40,8 @@ import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.module.SimpleDeserializers;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.module.SimpleSerializers;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.bean.BeanSerializerBase;
 
 /**
  * Serializes exceptions inside values, such as {@code record Err(Exception e)}, like thrown ones:
@@ -55,6 +57,9 @@ final class ExceptionValues {
 
   /** The attribute of a reader that prefers an incomplete exception to an unreadable value. */
   static final String FALLBACKS = "raftoral.fallbacks";
+
+  /** The attribute of a writer that uses {@link AnnotatedWriter}'s fallback. */
+  static final String ANNOTATED = "raftoral.annotated";
 
   static final String CLASS = "@exception";
   static final String MESSAGE = "message";
@@ -166,6 +171,22 @@ final class ExceptionValues {
             return handles(type.getRawClass(), isEighth) ? new Writer(Set.of(), isEighth) : null;
           }
         });
+    if (isEighth) {
+      module.setSerializerModifier(
+          new ValueSerializerModifier() {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            public ValueSerializer<?> modifySerializer(
+                SerializationConfig config,
+                BeanDescription.Supplier bean,
+                ValueSerializer<?> usual) {
+              return bean.getType().isThrowable() && usual instanceof BeanSerializerBase
+                  ? new AnnotatedWriter(usual, new Writer(Set.of(), true))
+                  : usual;
+            }
+          });
+    }
     module.setDeserializers(
         new SimpleDeserializers() {
           private static final long serialVersionUID = 1L;
@@ -177,6 +198,70 @@ final class ExceptionValues {
           }
         });
     return module;
+  }
+
+  static boolean writesAnnotated(SerializationContext context) {
+    return context.getAttribute(ANNOTATED) instanceof Boolean isSet && isSet;
+  }
+
+  /**
+   * Writes an exception with Jackson annotations like any other, if the JSON that they define would
+   * have stack frames. Jackson cannot write those so that they are read back.
+   */
+  private static final class AnnotatedWriter extends Elements.Prepared {
+    private final Writer fallback;
+
+    AnnotatedWriter(ValueSerializer<?> usual, Writer fallback) {
+      super(usual, (value, context) -> value);
+      this.fallback = fallback;
+    }
+
+    @Override
+    public ValueSerializer<?> createContextual(
+        SerializationContext context, BeanProperty property) {
+      return new AnnotatedWriter(
+          usual.createContextual(context, property), fallback.createContextual(context, property));
+    }
+
+    private boolean needsFallback(Throwable value, SerializationContext context) {
+      if (writesAnnotated(context) && value.getStackTrace().length > 0) {
+        for (var each = usual.properties(); each.hasNext(); ) {
+          if (each.next().getName().equals(STACK_TRACE)) {
+            return true;
+          }
+        }
+      }
+      return false;
+    }
+
+    @Override
+    public void serialize(Object value, JsonGenerator generator, SerializationContext context) {
+      Throwable thrown = (Throwable) value;
+      if (needsFallback(thrown, context)) {
+        fallback.writeObject(thrown, generator, context, new Traversal(thrown, context));
+      } else {
+        usual.serialize(value, generator, context);
+      }
+    }
+
+    @Override
+    public void serializeWithType(
+        Object value, JsonGenerator generator, SerializationContext context, TypeSerializer types) {
+      Throwable thrown = (Throwable) value;
+      if (needsFallback(thrown, context)) {
+        fallback.serializeWithType(thrown, generator, context, types);
+      } else {
+        usual.serializeWithType(value, generator, context, types);
+      }
+    }
+  }
+
+  /** Whether {@link AnnotatedWriter} stores an exception by its name and fields. */
+  static boolean hasFallback(Throwable value) {
+    return value.getStackTrace().length > 0
+        && Mappers.writesProperties(value.getClass())
+        && BeanFields.of(value.getClass()).written().stream()
+            .anyMatch(property -> property.getName().equals(STACK_TRACE));
   }
 
   private record Frame(
@@ -228,8 +313,7 @@ final class ExceptionValues {
     }
 
     @Override
-    public ValueSerializer<?> createContextual(
-        SerializationContext context, @Nullable BeanProperty property) {
+    public Writer createContextual(SerializationContext context, @Nullable BeanProperty property) {
       JsonIgnoreProperties annotation =
           property == null ? null : property.getAnnotation(JsonIgnoreProperties.class);
       return annotation == null
@@ -257,13 +341,18 @@ final class ExceptionValues {
 
     private void write(
         Throwable value, JsonGenerator generator, SerializationContext context, Traversal seen) {
-      if (handles(value.getClass(), isEighth)) {
-        generator.writeStartObject(value);
-        writeProperties(value, generator, context, seen);
-        generator.writeEndObject();
+      if (handles(value.getClass(), isEighth) || writesAnnotated(context) && hasFallback(value)) {
+        writeObject(value, generator, context, seen);
       } else {
         context.writeValue(generator, value);
       }
+    }
+
+    private void writeObject(
+        Throwable value, JsonGenerator generator, SerializationContext context, Traversal seen) {
+      generator.writeStartObject(value);
+      writeProperties(value, generator, context, seen);
+      generator.writeEndObject();
     }
 
     private @Nullable String message(Supplier<@Nullable String> getter) {
@@ -296,12 +385,16 @@ final class ExceptionValues {
       }
       boolean isStackless = ignored.contains(STACK_TRACE) || value.getStackTrace().length == 0;
       Map<String, String> properties = ExceptionGetters.of(value, isStackless, ignored);
+      Set<String> hidden =
+          handles(value.getClass(), isEighth)
+              ? Set.of()
+              : ExceptionFields.ignoredByAnnotations(value.getClass());
       ExceptionFields.of(value)
           .forEach(
               (name, json) -> {
                 boolean isTaken =
                     RESERVED.contains(name) || !json.equals(properties.getOrDefault(name, json));
-                if (!seen.asBeans && !ignored.contains(name)) {
+                if (!seen.asBeans && !ignored.contains(name) && !hidden.contains(name)) {
                   properties.put(isTaken ? "." + name : name, json);
                 }
               });

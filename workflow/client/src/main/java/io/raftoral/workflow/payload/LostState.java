@@ -429,7 +429,7 @@ final class LostState {
 
   private @Nullable String compareObjects(Object value, Object copy, Supplier<String> problem) {
     Class<?> type = value.getClass();
-    if (payloads.rebuilds(type)) {
+    if (payloads.rebuilds(value)) {
       // As for a thrown exception, what cannot be rebuilt is only a warning.
       return null;
     }

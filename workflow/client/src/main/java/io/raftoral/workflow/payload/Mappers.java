@@ -74,6 +74,18 @@ final class Mappers {
   static final JsonMapper FORMAT_7_REQUESTS =
       lossless(new ImpliedAnnotations(false, true), ExceptionValues.module(false));
 
+  /** Decodes for edition 3 runs, which write as format 8 does. Few clients ever need it. */
+  static final class Edition3 {
+    static final JsonMapper RUNS = withRanges(FORMAT_8);
+    static final JsonMapper REQUESTS = withRanges(FORMAT_8_REQUESTS);
+
+    private Edition3() {}
+
+    private static JsonMapper withRanges(JsonMapper mapper) {
+      return mapper.rebuild().addModule(NumberRanges.module()).build();
+    }
+  }
+
   private static final Pattern STACK_TRACE =
       Pattern.compile("\"stackTrace\":\\[(\\{\"className\":[^]]*)?]");
 
@@ -167,11 +179,23 @@ final class Mappers {
 
   /** From format 8 on, the value may hold exceptions, whose line numbers differ between builds. */
   static String text(@Nullable Object element, boolean isEighth) {
-    if (!isEighth) {
-      return text(element);
-    }
+    return isEighth ? textWithoutFrames(element, false) : text(element);
+  }
+
+  /** Returns the JSON by which a writer sorts an element of a set. */
+  static String sortKey(Object element, SerializationContext context) {
+    return context.getAttribute(Elements.EIGHTH) instanceof Boolean isSet && isSet
+        ? textWithoutFrames(element, ExceptionValues.writesAnnotated(context))
+        : text(element);
+  }
+
+  private static String textWithoutFrames(@Nullable Object element, boolean writesAnnotated) {
     String json =
-        FORMAT_8.writer().withAttribute(Elements.EIGHTH, true).writeValueAsString(element);
+        FORMAT_8
+            .writer()
+            .withAttribute(Elements.EIGHTH, true)
+            .withAttribute(ExceptionValues.ANNOTATED, writesAnnotated)
+            .writeValueAsString(element);
     return json.contains(ExceptionValues.CLASS)
         ? STACK_TRACE.matcher(json).replaceAll("\"stackTrace\":[]")
         : json;

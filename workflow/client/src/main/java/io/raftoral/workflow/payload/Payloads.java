@@ -54,6 +54,9 @@ public final class Payloads {
   /** The first format whose runs use {@link ExactIntegers}. */
   private static final int EXACT_FORMAT = 8;
 
+  /** The first format whose runs store every exception with Jackson annotations. */
+  private static final int ANNOTATED_EXCEPTIONS_FORMAT = 9;
+
   /** The maximum length of a property path in an error. A cyclic value has an endless path. */
   private static final int MAX_PATH = 12;
 
@@ -82,12 +85,35 @@ public final class Payloads {
   private static final Payloads FORMAT_8_REQUESTS =
       new Payloads(Mappers.FORMAT_8_REQUESTS, OnLoss.WARN);
 
+  private static final Payloads FORMAT_9 =
+      new Payloads(Mappers.FORMAT_8, Mappers.FORMAT_8, Rules.FORMAT_9);
+  private static final Payloads FORMAT_9_REQUESTS =
+      new Payloads(Mappers.FORMAT_8_REQUESTS, Mappers.FORMAT_8_REQUESTS, Rules.FORMAT_9);
+
   /** The codecs of release 0.6.0, which few nodes ever need. */
   private static final class FirstChecks {
-    static final Payloads RUNS = new Payloads(Mappers.FORMAT_6, OnLoss.WARN, false, true);
+    static final Payloads RUNS =
+        new Payloads(Mappers.FORMAT_6, Mappers.FORMAT_6, Rules.FIRST_CHECKS);
+    private static final JsonMapper MAPPER = Mappers.lossless(new ImpliedAnnotations(false, true));
+    static final Payloads REQUESTS = new Payloads(MAPPER, MAPPER, Rules.FIRST_CHECKS);
+  }
+
+  private static final class Edition3 {
+    static final Payloads RUNS =
+        new Payloads(Mappers.FORMAT_8, Mappers.Edition3.RUNS, Rules.EDITION_3);
     static final Payloads REQUESTS =
-        new Payloads(
-            Mappers.lossless(new ImpliedAnnotations(false, true)), OnLoss.WARN, false, true);
+        new Payloads(Mappers.FORMAT_8_REQUESTS, Mappers.Edition3.REQUESTS, Rules.EDITION_3);
+  }
+
+  /** The differences between codecs that write with the same mapper. */
+  private enum Rules {
+    /** Values are refused as in release 0.6.0. */
+    FIRST_CHECKS,
+    USUAL,
+    /** Exceptions with Jackson annotations can be stored with their stack traces. */
+    FORMAT_9,
+    /** In addition, untyped numbers keep their digits. */
+    EDITION_3
   }
 
   /** What encoding does with a value that would not be read back as it is. */
@@ -98,7 +124,7 @@ public final class Payloads {
   }
 
   private final OnLoss onLoss;
-  private final boolean hasFirstChecks;
+  private final Rules rules;
   private final Payloads rejecting;
   private final Payloads trusted;
 
@@ -115,35 +141,32 @@ public final class Payloads {
   private final Map<Type, Optional<String>> unreadable = new ConcurrentHashMap<>();
 
   private Payloads(JsonMapper mapper, OnLoss onLoss) {
-    this(mapper, onLoss, false, false);
+    this(mapper, mapper, Rules.USUAL, onLoss, false);
   }
 
-  private Payloads(JsonMapper mapper, OnLoss onLoss, boolean isTrusted, boolean hasFirstChecks) {
-    this(mapper, mapper, onLoss, isTrusted, hasFirstChecks);
+  private Payloads(JsonMapper mapper, JsonMapper decoder, Rules rules) {
+    this(mapper, decoder, rules, OnLoss.WARN, false);
   }
 
   private Payloads(
-      JsonMapper mapper,
-      JsonMapper decoder,
-      OnLoss onLoss,
-      boolean isTrusted,
-      boolean hasFirstChecks) {
+      JsonMapper mapper, JsonMapper decoder, Rules rules, OnLoss onLoss, boolean isTrusted) {
     this.decoder = decoder;
-    this.hasFirstChecks = hasFirstChecks;
+    this.rules = rules;
     trusted =
         isTrusted || onLoss == OnLoss.IGNORE
             ? this
-            : new Payloads(mapper, decoder, onLoss, true, hasFirstChecks);
+            : new Payloads(mapper, decoder, rules, onLoss, true);
     this.onLoss = onLoss;
     rejecting =
         onLoss == OnLoss.WARN
-            ? new Payloads(mapper, decoder, OnLoss.REJECT, isTrusted, hasFirstChecks)
+            ? new Payloads(mapper, decoder, rules, OnLoss.REJECT, isTrusted)
             : this;
     this.mapper = mapper;
     writer =
         mapper
             .writer()
             .withAttribute(ExceptionValues.REQUEST, !isTrusted && isForRequests())
+            .withAttribute(ExceptionValues.ANNOTATED, isNinth())
             .withAttribute(Elements.EIGHTH, isEighth());
     stableWriter =
         writer
@@ -153,11 +176,13 @@ public final class Payloads {
 
   /** Returns the codec for runs of a format. */
   public static Payloads of(int format) {
-    return of(format, format >= LOSSLESS_FORMAT, format >= EXACT_FORMAT);
+    return format >= ANNOTATED_EXCEPTIONS_FORMAT
+        ? FORMAT_9
+        : of(format, format >= LOSSLESS_FORMAT, format >= EXACT_FORMAT);
   }
 
   /**
-   * Returns the codec of a run.
+   * Returns the codec of a run whose journal started before format 9.
    *
    * @param isLossless whether it has {@code RunFeature.LOSSLESS_VALUES}
    * @param isEighth whether it has {@code RunFeature.EIGHTH_CODEC}
@@ -166,12 +191,14 @@ public final class Payloads {
     return isEighth ? FORMAT_8 : of(format, isLossless);
   }
 
-  /** Creates a format 8 codec that reads sets and maps of these enums in the given orders. */
-  public static Payloads withEnumOrders(Map<String, List<String>> orders) {
+  /**
+   * Creates a copy of this codec, which must be of format 8 or later, that reads sets and maps of
+   * these enums in the given orders.
+   */
+  public Payloads withEnumOrders(Map<String, List<String>> orders) {
     SimpleModule module =
         new SimpleModule("raftoral-enum-order").setDeserializerModifier(new EnumOrder(orders));
-    JsonMapper decoder = Mappers.FORMAT_8.rebuild().addModule(module).build();
-    return new Payloads(Mappers.FORMAT_8, decoder, OnLoss.WARN, false, false);
+    return new Payloads(mapper, decoder.rebuild().addModule(module).build(), rules);
   }
 
   /** Returns the codec of a run whose journal started before format 8. */
@@ -180,6 +207,17 @@ public final class Payloads {
       return FORMAT_7;
     }
     return format == FIRST_FORMAT ? FORMAT_1 : isLossless ? FORMAT_6 : FORMAT_2;
+  }
+
+  /**
+   * Returns the codec that decodes numbers as a run of an edition does. Call it before any other
+   * method that returns a variant of this codec.
+   */
+  public Payloads withNumbersOf(int edition) {
+    if (!EditionFeature.EXACT_NUMBERS.isIn(edition) || !isNinth()) {
+      return this;
+    }
+    return isForRequests() ? Edition3.REQUESTS : Edition3.RUNS;
   }
 
   /**
@@ -205,7 +243,7 @@ public final class Payloads {
 
   /** Returns the codec with which a run that has this one encodes its signals to other runs. */
   public Payloads forSignals() {
-    return isEighth() ? FORMAT_8_REQUESTS : FORMAT_7_REQUESTS;
+    return isNinth() ? FORMAT_9_REQUESTS : isEighth() ? FORMAT_8_REQUESTS : FORMAT_7_REQUESTS;
   }
 
   /**
@@ -245,12 +283,16 @@ public final class Payloads {
   }
 
   boolean hasFirstChecks() {
-    return hasFirstChecks;
+    return rules == Rules.FIRST_CHECKS;
+  }
+
+  private boolean isNinth() {
+    return rules == Rules.FORMAT_9 || rules == Rules.EDITION_3;
   }
 
   /** Returns the codec for clients, which is compatible with runs of every format. */
   public static Payloads ofRequests() {
-    return FORMAT_8_REQUESTS;
+    return FORMAT_9_REQUESTS;
   }
 
   /**
@@ -289,7 +331,7 @@ public final class Payloads {
       String message =
           what
               + " does not survive a JSON round trip: "
-              + (hasFirstChecks ? FirstLossMessages.reword(loss) : loss);
+              + (hasFirstChecks() ? FirstLossMessages.reword(loss) : loss);
       if (onLoss == OnLoss.REJECT) {
         throw new PayloadException(message);
       }
@@ -317,11 +359,17 @@ public final class Payloads {
   }
 
   /** Whether this is an exception class that this codec stores by its name and fields. */
-  boolean rebuilds(Class<?> type) {
+  private boolean rebuildsClass(Class<?> type) {
     return ExceptionValues.handles(type, isEighth())
         && isLossless()
-        && !hasFirstChecks
+        && !hasFirstChecks()
         && !mapper.equals(Mappers.FORMAT_6);
+  }
+
+  /** Whether this is an exception that this codec stores by its name and fields. */
+  boolean rebuilds(Object value) {
+    return rebuildsClass(value.getClass())
+        || isNinth() && value instanceof Throwable thrown && ExceptionValues.hasFallback(thrown);
   }
 
   /** Whether this codec reads the properties that have no setter or creator parameter. */
@@ -353,7 +401,7 @@ public final class Payloads {
         return plain.writeValueAsBytes(value);
       }
       String lost =
-          this == FORMAT_1 || rebuilds(value.getClass())
+          this == FORMAT_1 || rebuilds(value)
               ? null
               : RoundTripCheck.sliced(type, value.getClass());
       if (lost != null) {
@@ -495,6 +543,7 @@ public final class Payloads {
                 // A node must not accept a request that a run of an older format cannot read.
                 .withAttribute(
                     ExceptionValues.FALLBACKS, isEighth() && (equals(trusted) || !isForRequests()))
+                .withAttribute(ExactNumbers.KEEPS_DIGITS, rules == Rules.EDITION_3)
                 .withAttribute(ExceptionValues.TRUSTED, equals(trusted)));
   }
 
@@ -506,7 +555,7 @@ public final class Payloads {
 
   private JsonParser parser(byte[] json) {
     JsonParser parser = mapper.createParser(JsonBytes.padded(json));
-    return this == FORMAT_1 ? parser : new ExactNumbers(parser);
+    return this == FORMAT_1 ? parser : new ExactNumbers(parser, rules == Rules.EDITION_3);
   }
 
   private @Nullable Object[] decodeArray(String what, List<Type> types, byte[] json) {
@@ -633,7 +682,7 @@ public final class Payloads {
     }
     JavaType valueType = mapper.constructType(type);
     Object sample = SampleValues.of(type);
-    if (rebuilds(valueType.getRawClass())) {
+    if (rebuildsClass(valueType.getRawClass())) {
       return "";
     }
     try {

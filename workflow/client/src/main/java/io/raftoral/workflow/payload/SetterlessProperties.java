@@ -192,7 +192,7 @@ final class SetterlessProperties extends DelegatingDeserializer {
   }
 
   private static JsonParser parse(String json, DeserializationContext context) {
-    JsonParser parser = new ExactNumbers(context.createParser(json + " "));
+    JsonParser parser = new ExactNumbers(context.createParser(json + " "), context);
     parser.nextToken();
     return parser;
   }

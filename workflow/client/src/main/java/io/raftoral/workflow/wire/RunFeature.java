@@ -162,6 +162,9 @@ public enum RunFeature {
 
   /** The refusal of a bounded {@code all} with too many items does not count as a full journal. */
   STEPS_AFTER_REFUSED_ITEMS(Format.NINTH, Scope.JOURNAL),
+
+  /** A value may hold an exception that has Jackson annotations and a stack trace. */
+  NINTH_CODEC(Format.NINTH, Scope.JOURNAL),
   ;
 
   /** Which runs have a feature. */

@@ -86,7 +86,7 @@ final class ValueTypes {
           && !declaresToString(model)) {
         return simple(keyClass)
             + " cannot be a map key, which JSON writes as a string;"
-            + " annotate its identifying property with @JsonKey, or use a list of pairs";
+            + " annotate its identifying property with @JsonKey and implement Comparable, or use a list of pairs";
       }
     }
     return null;
@@ -159,9 +159,13 @@ final class ValueTypes {
     return ofBean(model);
   }
 
-  /** Whether a class is a protobuf message or an exception, or a Jackson module may read it. */
+  /**
+   * Whether a class is a JSON tree, a protobuf message or an exception, or a Jackson module may
+   * read it.
+   */
   static boolean hasOwnMapping(ClassIndex index, String name) {
-    return index.isSubtype(name, "com/google/protobuf/Message")
+    return index.isSubtype(name, "tools/jackson/databind/JsonNode")
+        || index.isSubtype(name, "com/google/protobuf/Message")
         || index.isSubtype(name, "java/lang/Exception")
         || index.source().hasUnloadedJacksonModules()
         || ApplicationModules.reads(name.replace('/', '.'));

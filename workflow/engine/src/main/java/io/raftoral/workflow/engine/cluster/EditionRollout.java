@@ -29,10 +29,7 @@ public final class EditionRollout {
       return 0;
     }
     TypeVersion key = new TypeVersion(type, version);
-    List<NodeTypes> members =
-        cluster.nodes().stream()
-            .filter(node -> cluster.isMember(node.node()) && node.types().contains(key))
-            .toList();
+    List<NodeTypes> members = membersWith(cluster, key);
     if (members.isEmpty()) {
       return local == null ? 0 : local.edition();
     }
@@ -42,6 +39,23 @@ public final class EditionRollout {
     }
     int agreed = TypeTrait.agreedEditions(members).getOrDefault(key, 1);
     return agreed > possible ? agreed : 0;
+  }
+
+  /** Returns the edition that a run gets if it starts now. */
+  public static int ofNewRuns(ClusterCapabilities cluster, WorkflowType<?, ?> type) {
+    if (type.edition() == 1) {
+      return 1;
+    }
+    TypeVersion key = new TypeVersion(type.name(), type.version());
+    return Math.min(
+        TypeTrait.agreedEditions(membersWith(cluster, key)).getOrDefault(key, 1),
+        TypeTrait.newestEdition(cluster.format()));
+  }
+
+  private static List<NodeTypes> membersWith(ClusterCapabilities cluster, TypeVersion key) {
+    return cluster.nodes().stream()
+        .filter(node -> cluster.isMember(node.node()) && node.types().contains(key))
+        .toList();
   }
 
   /** Refuses a start that has to wait, with a retryable error. */

@@ -23,7 +23,9 @@ final class EnumHistory {
   /** The orders that differ from this build's, by the first run to which they apply. */
   private final NavigableMap<Long, Map<String, List<String>>> reordered = new TreeMap<>();
 
-  private final Map<Map<String, List<String>>, Payloads> codecs = new ConcurrentHashMap<>();
+  private record Variant(Payloads usual, Map<String, List<String>> orders) {}
+
+  private final Map<Variant, Payloads> codecs = new ConcurrentHashMap<>();
   private final boolean isUnchanged;
 
   EnumHistory(List<Period> periods, TypeSchema local) {
@@ -80,6 +82,9 @@ final class EnumHistory {
                 : "Those runs are older than format 8, so any loop over the constants")
             + " can repeat and skip steps. If they have such a loop, restore the order until they finish";
     ValueWarnings.once(warning, warning);
-    return keepsOrder ? codecs.computeIfAbsent(orders, Payloads::withEnumOrders) : run.payloads();
+    return keepsOrder
+        ? codecs.computeIfAbsent(
+            new Variant(run.payloads(), orders), key -> key.usual().withEnumOrders(orders))
+        : run.payloads();
   }
 }

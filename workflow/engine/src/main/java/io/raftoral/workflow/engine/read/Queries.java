@@ -266,7 +266,10 @@ final class Queries {
       byte[] json = RequestValues.open(envelopes, "the argument of " + what, argumentJson);
       @SuppressWarnings("unchecked") // the query declares the argument type
       A argument =
-          (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
+          (A)
+              Payloads.ofRequests()
+                  .withNumbersOf(info.rules().edition())
+                  .decode("the argument of " + what, query.argumentType(), json);
       hasReadState = true;
       R answer;
       try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(info)) {

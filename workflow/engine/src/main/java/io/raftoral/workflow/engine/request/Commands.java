@@ -246,7 +246,12 @@ final class Commands {
       validated =
           target != null
               && canDecodeSignal(
-                  target.type(), target.version(), signal.name(), json, signal.strict());
+                  target.type(),
+                  target.version(),
+                  target.rules().edition(),
+                  signal.name(),
+                  json,
+                  signal.strict());
     }
     return new Command.Signal(
         clock.nowMs(),
@@ -268,7 +273,7 @@ final class Commands {
    * that does not: it stays pending. Always false before format 4.
    */
   private boolean canDecodeSignal(
-      String workflowType, int version, String signal, byte[] json, boolean strict) {
+      String workflowType, int version, int edition, String signal, byte[] json, boolean strict) {
     WorkflowType<?, ?> workflow =
         !FormatFeature.SIGNAL_TYPE_CHECKS.isIn(capabilities.format())
             ? null
@@ -285,7 +290,7 @@ final class Commands {
       if (strict) {
         Payloads.ofRequests().checkFields("a signal", type, json);
       }
-      var _ = Payloads.ofRequests().decode("a signal", type, json);
+      var _ = Payloads.ofRequests().withNumbersOf(edition).decode("a signal", type, json);
       return true;
     } catch (PayloadException unreadable) {
       return false;
@@ -416,12 +421,13 @@ final class Commands {
         existing == null || replacesExisting
             ? requireStartableType(start.type(), version)
             : requireLocalType(start.type(), version);
-    byte[] json = canonicalizeInput(type, start.inputJson(), maxValueBytes());
+    int edition = editionOf(type, replacesExisting ? null : existing);
+    byte[] json = canonicalizeInput(type, edition, start.inputJson(), maxValueBytes());
     byte[] input =
         existing != null
                 && !replacesExisting
                 && existing.type().equals(type.name())
-                && isSameInput(type, existing.startInput(), json)
+                && isSameInput(type, edition, existing.startInput(), json)
             ? existing.startInput()
             : sealInput(offload(id, json));
     return new Command.Start(
@@ -433,6 +439,13 @@ final class Commands {
         start.timeoutMs(),
         headers,
         start.delayMs());
+  }
+
+  /** Returns the edition of the run that a start reaches: the existing one, or else a new one. */
+  private int editionOf(WorkflowType<?, ?> type, @Nullable RunInfo existing) {
+    return existing == null
+        ? EditionRollout.ofNewRuns(capabilities, type)
+        : existing.rules().edition();
   }
 
   /**
@@ -493,7 +506,14 @@ final class Commands {
         !startRequest.signal().isEmpty()
             && !startRequest.update()
             && canDecodeSignal(
-                start.type(), version, startRequest.signal(), json, startRequest.strict()),
+                start.type(),
+                version,
+                editionOf(
+                    requireLocalType(start.type(), start.version()),
+                    replacesExisting ? null : existing),
+                startRequest.signal(),
+                json,
+                startRequest.strict()),
         startRequest.update());
   }
 
@@ -631,7 +651,7 @@ final class Commands {
    * Returns the input to store. It is decoded and encoded again, so that equal inputs have equal
    * bytes, unless that would drop properties that another build may need.
    */
-  private byte[] canonicalizeInput(WorkflowType<?, ?> type, byte[] input, int max) {
+  private byte[] canonicalizeInput(WorkflowType<?, ?> type, int edition, byte[] input, int max) {
     byte[] inputJson = decrypt("the input for workflow type " + type.name(), input);
     if (inputJson.length > max) {
       throw new LimitExceededException(
@@ -643,7 +663,7 @@ final class Commands {
     }
     byte[] canonical;
     try {
-      canonical = reencodeInput(type, inputJson);
+      canonical = reencodeInput(type, edition, inputJson);
     } catch (PayloadException malformed) {
       throw RequestErrors.badRequest(
           DecodingErrors.forSender(malformed, config.envelopes(), input));
@@ -690,9 +710,10 @@ final class Commands {
     }
   }
 
-  private byte[] reencodeInput(WorkflowType<?, ?> type, byte[] json) {
+  private byte[] reencodeInput(WorkflowType<?, ?> type, int edition, byte[] json) {
     String what = "the input for workflow type " + type.name();
-    Object value = Payloads.ofRequests().decode(what, type.inputType(), json);
+    Object value =
+        Payloads.ofRequests().withNumbersOf(edition).decode(what, type.inputType(), json);
     return Payloads.of(capabilities.format()).encode(what, type.inputType(), value);
   }
 
@@ -701,7 +722,8 @@ final class Commands {
    * the input class may have gained fields since it was written. The stored input may have further
    * properties that this build does not know.
    */
-  private boolean isSameInput(WorkflowType<?, ?> type, byte[] storedInput, byte[] json) {
+  private boolean isSameInput(
+      WorkflowType<?, ?> type, int edition, byte[] storedInput, byte[] json) {
     byte[] storedJson;
     try {
       storedJson = config.envelopes().open("the input of the existing run", storedInput);
@@ -712,8 +734,8 @@ final class Commands {
           "node " + config.node() + " cannot process the request: " + withoutKey.getMessage());
     }
     try {
-      byte[] canonical = reencodeInput(type, json);
-      return Arrays.equals(reencodeInput(type, storedJson), canonical)
+      byte[] canonical = reencodeInput(type, edition, json);
+      return Arrays.equals(reencodeInput(type, edition, storedJson), canonical)
           && UnknownProperties.of(storedJson, canonical)
               .containsAll(UnknownProperties.of(json, canonical));
     } catch (RaftoralException unreadable) {
@@ -884,12 +906,14 @@ final class Commands {
       Schedule definition,
       @Nullable Schedule storedSchedule,
       boolean replace) {
-    byte[] json = canonicalizeInput(type, definition.input(), config.limits().maxPayloadBytes());
+    byte[] json =
+        canonicalizeInput(
+            type, type.edition(), definition.input(), config.limits().maxPayloadBytes());
     return storedSchedule == null || !storedSchedule.type().equals(definition.type())
         ? sealInput(json)
         : replace && FormatFeature.SCHEDULE_CHANGES.isIn(capabilities.format())
             ? replacementInput(type, storedSchedule.input(), json)
-            : isSameInput(type, storedSchedule.input(), json)
+            : isSameInput(type, type.edition(), storedSchedule.input(), json)
                 ? storedSchedule.input()
                 : sealInput(json);
   }
@@ -916,7 +940,7 @@ final class Commands {
 
   private boolean acceptsInput(WorkflowType<?, ?> type, byte[] input) {
     try {
-      var _ = canonicalizeInput(type, input, config.limits().maxPayloadBytes());
+      var _ = canonicalizeInput(type, type.edition(), input, config.limits().maxPayloadBytes());
       return true;
     } catch (RefusedException unreadable) {
       return false;
@@ -944,7 +968,11 @@ final class Commands {
     }
     try {
       var _ =
-          Payloads.ofRequests().decode(what, type == null ? Object.class : type.inputType(), json);
+          type == null
+              ? Payloads.ofRequests().decode(what, Object.class, json)
+              : Payloads.ofRequests()
+                  .withNumbersOf(type.edition())
+                  .decode(what, type.inputType(), json);
     } catch (PayloadException malformed) {
       throw RequestErrors.badRequest(
           DecodingErrors.forSender(malformed, config.envelopes(), definition.input()));
@@ -956,8 +984,10 @@ final class Commands {
                 ? Arrays.equals(decrypt(what, storedSchedule.input()), json)
                 : isSameInput(
                     type,
+                    type.edition(),
                     storedSchedule.input(),
-                    canonicalizeInput(type, json, config.limits().maxPayloadBytes())));
+                    canonicalizeInput(
+                        type, type.edition(), json, config.limits().maxPayloadBytes())));
     return storedSchedule != null && unchanged ? storedSchedule.input() : sealInput(json);
   }
 
@@ -977,7 +1007,8 @@ final class Commands {
     }
     // Compared in both directions, because the replacement may remove a property that this build
     // does not know.
-    return isSameInput(type, resealed, json) && isSameInput(type, json, storedJson)
+    return isSameInput(type, type.edition(), resealed, json)
+            && isSameInput(type, type.edition(), json, storedJson)
         ? resealed
         : sealInput(json);
   }

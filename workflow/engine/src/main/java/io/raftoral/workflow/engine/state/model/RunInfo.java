@@ -606,6 +606,8 @@ public record RunInfo(
 
   /** Returns the codec of this run's values. */
   public Payloads payloads() {
-    return Payloads.of(format, has(RunFeature.LOSSLESS_VALUES), has(RunFeature.EIGHTH_CODEC));
+    return has(RunFeature.NINTH_CODEC)
+        ? Payloads.of(format).withNumbersOf(rules.edition())
+        : Payloads.of(format, has(RunFeature.LOSSLESS_VALUES), has(RunFeature.EIGHTH_CODEC));
   }
 }
