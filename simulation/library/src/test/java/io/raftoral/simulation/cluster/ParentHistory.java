@@ -104,7 +104,7 @@ final class ParentHistory {
       case RESTART_AFTER_CHILD -> restart(2, Stage.STARTED);
     }
     if (outcome.equals(OPEN) && stage == Stage.AWAITING && !isChildOpen) {
-      outcome = isIdReused ? "a run that this one has not started" : '"' + childResult + '"';
+      outcome = '"' + childResult + '"';
     }
     // Outlasts the apply stalls that the simulator injects.
     cluster.run(5_000);

@@ -71,8 +71,7 @@ class RestartedParentTest {
     reuse("c", "child", "stranger");
     cluster.client.retryStep("w", "");
 
-    assertThat(cluster.racing.finish().failureMessage())
-        .contains("a run that this one has not started");
+    cluster.racing.assertResult("own");
   }
 
   @Test

@@ -109,8 +109,8 @@ final class ChildWait implements Branch.AwaitedEvent {
 
   @Override
   public @Nullable Outcome poll() {
-    RunInfo child = reader.info(id);
-    if (child == null || !parent.isParentOf(child)) {
+    RunInfo child = reader.lineages().child(parent, id);
+    if (child == null) {
       return new Outcome.ChildEnded(
           id,
           new Result.Failure(

@@ -86,8 +86,8 @@ record StoredValues(RunEnvironment context) {
    */
   void checkChildResult(String id, Type type) {
     StateReader reader = context.services().reader();
-    RunInfo child = isCheck() ? reader.info(id) : null;
-    if (child == null || !context.info().isParentOf(child)) {
+    RunInfo child = isCheck() ? reader.lineages().child(context.info(), id) : null;
+    if (child == null) {
       return;
     }
     RunHead head = reader.headOrNull(child.slot(), child.run());

@@ -1,6 +1,8 @@
 package io.raftoral.workflow.engine.state.store;
 
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.model.Lineage;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.FormatFeature;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,34 @@ public final class LineageReader {
   public boolean hasInheritedChildren(RunInfo run) {
     RunInfo newest = reader.isNewest(run) ? null : reader.info(run.workflowId());
     return newest != null && newest.family() == run.run();
+  }
+
+  /**
+   * Returns the last run of a parent's child, if it is stored. A client may have reused the child's
+   * ID before the parent was restarted; only then is the slot scanned.
+   */
+  public @Nullable RunInfo child(RunInfo parent, String id) {
+    RunInfo newest = reader.info(id);
+    if (newest == null || parent.isParentOf(newest)) {
+      return newest;
+    }
+    @Nullable RunInfo[] last = {null};
+    if (parent.lineage().wasRestarted()) {
+      reader.scanRunsBetween(
+          parent.family(),
+          newest.run(),
+          newest.slot(),
+          parent.family(),
+          (earlier, _) -> {
+            if (earlier.workflowId().equals(id) && parent.isParentOf(earlier)) {
+              last[0] = earlier;
+            }
+            return earlier.slot() == newest.slot();
+          });
+    }
+    // If the child's last run is deleted, an earlier one would be awaited forever.
+    RunHead head = last[0] == null ? null : reader.headOrNull(last[0].slot(), last[0].run());
+    return head == null || head.status() == RunStatus.CONTINUED_AS_NEW ? null : last[0];
   }
 
   /** Returns the newest run of a parent's ID, if that is responsible for the child. */
