@@ -111,7 +111,7 @@ class ChangedBehaviorWarningsIT {
           .untilAsserted(
               () ->
                   assertThat(log.toString(UTF_8))
-                      .contains("waits forever: declare edition = 2", "text"));
+                      .contains("waits forever: declare edition = 3", "text"));
     } finally {
       System.setErr(err);
     }

@@ -82,7 +82,7 @@ final class StartMessages {
             run,
             "handles its start message before it reads "
                 + initialization.readAfterMessages()
-                + ". If it then awaits the change that this message makes, it waits forever: declare edition = 2");
+                + ". If it then awaits the change that this message makes, it waits forever: declare edition = 3");
       }
     } else if (initialization.earlyRead() != null) {
       types.warnOnce(

@@ -248,7 +248,7 @@ public final class BranchSagas {
           warnIncomplete(
               "did not wait for its child \""
                   + child
-                  + "\", which the end of the run terminates; await the child's result");
+                  + "\", which the end of the run stops; await the child's result");
         }
       } catch (Incarnation.ThreadDiscarded discarded) {
         throw discarded;
