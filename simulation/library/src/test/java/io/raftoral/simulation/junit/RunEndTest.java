@@ -346,28 +346,31 @@ class RunEndTest {
     }
   }
 
-  private WorkflowType<Integer, Integer> order(boolean hasMarker) {
-    WorkflowCode<Integer, Integer> code =
-        (context, _) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> step(context, "refund", 10));
-                  step(context, "charge", 10);
-                  return sleep(context, 3_600);
-                });
-    return hasMarker ? withMarker(code) : type(3, code);
+  private int order(WorkflowContext context, int input) {
+    return context.saga(
+        saga -> {
+          saga.compensateWith(() -> step(context, "refund", 10));
+          step(context, "charge", 10);
+          return sleep(context, 3_600) + input;
+        });
   }
 
-  private static WorkflowType<Integer, Integer> withMarker(WorkflowCode<Integer, Integer> code) {
-    return type(3, (context, input) -> code.run(context, input) + (context.changed("fee") ? 1 : 0));
+  /** A class, because the markers of a lambda may be attributed to the others in its file. */
+  private static final class WithMarker implements WorkflowCode<Integer, Integer> {
+    @Override
+    public Integer run(WorkflowContext context, Integer input) {
+      return context.changed("fee") ? 1 : 0;
+    }
   }
 
   @Test
   void sagasThatTimedOutDuringAnOutageCompensateAfterARollback() {
+    var marked = type(3, new WithMarker());
+    var plain = type(3, this::order);
     try (VirtualCluster cluster =
-        VirtualCluster.of(1).owners(Owners.EVERY_NODE).register(order(true)).open()) {
+        VirtualCluster.of(1).owners(Owners.EVERY_NODE).register(marked).open()) {
       var withMarker = cluster.engine(1).views().announcedTypes();
-      cluster.deploy(order(false));
+      cluster.deploy(plain);
       StartOptions options = StartOptions.DEFAULT.withTimeout(ofSeconds(10));
       for (int i = 0; i < 6; i++) {
         cluster.client().start("account", "w" + i, "0", options);
@@ -377,11 +380,13 @@ class RunEndTest {
       var _ =
           cluster.engine(1).requests().execute(new Request.Announce(1, "n1", withMarker, "stale"));
       cluster.advance(ofSeconds(1));
+      cluster.engine(1).makeDurable();
       cluster.kill("n1");
       cluster.session().runFor(ofSeconds(15), () -> false);
       cluster.restart("n1");
       cluster.session().runFor(ofSeconds(15), () -> false);
-      cluster.deploy(order(false));
+      assertThat(calls).as("the replay waits for the announcement").doesNotContain("refund");
+      cluster.deploy(plain);
       cluster.advance(ofSeconds(30));
 
       assertThat(cluster.client().stream(RunFilter.ALL))
