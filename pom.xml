@@ -238,7 +238,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Signed artifacts for Maven Central: CONTRIBUTING.md. -->
+      <!-- Signed artifacts for Maven Central: docs/maintaining.md. -->
       <id>release</id>
       <properties>
         <maven.javadoc.skip>false</maven.javadoc.skip>

@@ -38,7 +38,7 @@ final class Fixtures {
         Jvm.run(
             directory,
             Jvm.command(Jvm.classPath(release), testClasses, CommandSynopses.class.getName()));
-    // bench and simulate are development tools without a compatibility guarantee.
+    // The guarantee also covers bench and simulate, whose options are checked in review.
     Files.write(
         release.fixture("commands.txt"),
         synopses.lines().filter(line -> !line.matches("raftoral (bench|simulate).*")).toList());

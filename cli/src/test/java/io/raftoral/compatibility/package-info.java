@@ -1,6 +1,6 @@
 /**
  * Tests the current code against earlier releases: their programs, data, nodes and clients. {@code
- * docs/compatibility.md} states the guarantees, and {@code CONTRIBUTING.md} explains how to
+ * docs/compatibility.md} states the guarantees, and {@code docs/maintaining.md} explains how to
  * generate fixtures.
  */
 @NullMarked
