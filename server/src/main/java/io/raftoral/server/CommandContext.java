@@ -10,7 +10,7 @@ import java.time.Instant;
  *     consecutive; suitable as a fencing token
  * @param term the Raft term in which the leader appended the command
  * @param time when the leader accepted the command, in whole milliseconds. It never decreases, even
- *     if the leader or its clock changes. It is {@link Instant#EPOCH} for commands that were
- *     committed while a member ran release 0.4.0
+ *     if the leader or its clock changes. It is {@link Instant#EPOCH} for a command that was logged
+ *     without a time
  */
 public record CommandContext(long sequence, long term, Instant time) {}

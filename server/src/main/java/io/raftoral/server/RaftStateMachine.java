@@ -34,9 +34,6 @@ public interface RaftStateMachine {
   /**
    * Applies a command whose effect may also depend on its sequence number, term and time. The
    * default calls {@link #apply(byte[])}.
-   *
-   * <p>A server whose state machine overrides this method accepts commands only once every member
-   * runs release 0.5.0 or later, because older releases assign no time.
    */
   default byte[] apply(byte[] command, CommandContext context) {
     return apply(command);

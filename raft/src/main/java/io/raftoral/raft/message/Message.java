@@ -32,8 +32,7 @@ public sealed interface Message {
 
   /**
    * Returns the bootstrap ID of the sender's log, as in {@link HardState}, or 0 if the message has
-   * none. Responses have none, nor do messages from older releases or heartbeats from a leader that
-   * knows of no committed entry.
+   * none. Responses have none, nor do heartbeats from a leader that knows of no committed entry.
    */
   default long founding() {
     return 0;
@@ -172,7 +171,7 @@ public sealed interface Message {
    * @param commit the sender's commit index if it rejects the request, and otherwise 0
    * @param commitTerm the term of the entry at {@code commit}
    * @param quietTicks if the vote is granted, a lower bound on the ticks since the sender last
-   *     followed a leader or was one; 0 if unknown, as from release 0.2.0
+   *     followed a leader or was one; 0 if unknown
    */
   record VoteResponse(
       long from, long to, long term, boolean granted, long commit, long commitTerm, long quietTicks)

@@ -56,9 +56,6 @@ public final class ClientCall {
   /**
    * Adds or replaces a header of the run being started. Has no effect on other calls.
    *
-   * <p>While a cluster member runs release 0.1.0, headers added by interceptors are dropped, and a
-   * start whose {@link StartOptions} contain headers is refused.
-   *
    * @throws ConfigurationException if the headers exceed their limits; see {@link
    *     StartOptions#withHeader}
    */

@@ -6,9 +6,8 @@ import java.util.List;
  * The status of all nodes of a cluster.
  *
  * @param nodes the status of each node, sorted by name
- * @param clusterId the random ID that distinguishes clusters with the same name, as in
- *     {@link EffectContext#operationKey}; empty if the responding node does not know it yet or runs release 0.3.0 or
- *     older
+ * @param clusterId the random ID that distinguishes clusters with the same name, as in {@link
+ *     EffectContext#operationKey}; empty if the responding node does not know it yet
  */
 public record ClusterStatus(String cluster, List<NodeStatus> nodes, String clusterId) {
   /** Creates a status with an unknown cluster ID. */

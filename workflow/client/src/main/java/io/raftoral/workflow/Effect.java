@@ -46,9 +46,8 @@ public interface Effect<T extends @Nullable Object> {
    * {@link RaftoralClient#failStep} throws the last failure. The wait is a backoff without an end,
    * so it survives failover and can be cancelled.
    *
-   * <p>Failures that the retry policy never retries are still thrown. While a member runs release
-   * 0.6.0, the step keeps retrying at its maximum backoff. {@link #call} rejects the combination
-   * with {@link #withTotalTimeout}.
+   * <p>Failures that the retry policy never retries are still thrown. {@link #call} rejects the
+   * combination with {@link #withTotalTimeout}.
    */
   default Effect<T> thenWait() {
     throw new UnsupportedOperationException("this effect cannot wait for an operator");
@@ -134,8 +133,7 @@ public interface Effect<T extends @Nullable Object> {
    * Records the side effect's input, so that operators can see what was sent. The input is
    * serialized as JSON before the side effect starts, truncated to 4 KiB, and stored with the
    * outcome for as long as the run is retained. Omit data that operators must not read. The
-   * recorded input does not affect the run and may differ between nodes and releases. Nothing is
-   * recorded while a member runs release 0.2.0 or older.
+   * recorded input does not affect the run and may differ between nodes and releases.
    *
    * @param input any value that Jackson can serialize
    */

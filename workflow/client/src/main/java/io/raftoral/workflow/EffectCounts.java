@@ -27,8 +27,7 @@ public interface EffectCounts {
 
   /**
    * Adds an amount to the named counter. It is stored with the outcome of this attempt, whether
-   * that succeeds or fails. It is lost if the node fails during the attempt, and is not stored
-   * while a member runs release 0.2.0 or older.
+   * that succeeds or fails. It is lost if the node fails during the attempt.
    *
    * @param name the counter name, 1 to 128 characters
    * @throws IllegalStateException if the run would have more than {@value #MAX_NAMES} counters

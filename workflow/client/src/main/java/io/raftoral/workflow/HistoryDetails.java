@@ -12,8 +12,7 @@ public interface HistoryDetails {
 
   /**
    * Returns the {@linkplain Worker#name name} of the worker that executed an attempt of a task. It
-   * is empty for other operations, and for attempts that were recorded before the cluster was
-   * upgraded to release 0.5.0 ({@linkplain NodeStatus#format format} 5).
+   * is empty for other operations, and for attempts that were recorded without a worker's name.
    *
    * @param entry an entry of this page
    */

@@ -20,7 +20,7 @@ public enum LogStoreType {
   /**
    * Stores everything in one RocksDB database with its own write-ahead log; this is the default for
    * new data directories. Entries are written again when its memtable is flushed, and every fsync
-   * changes a file's size. Release 0.1.0 cannot open such a directory.
+   * changes a file's size.
    */
   ROCKSDB;
 

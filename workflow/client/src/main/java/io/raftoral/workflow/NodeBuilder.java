@@ -847,7 +847,7 @@ public final class NodeBuilder {
   /**
    * Like {@link #restore}, but the new cluster executes no workflow until it is resumed through
    * {@link RaftoralClient#recovery}, and new runs do not reuse the keys of lost ones. Restore every
-   * node this way. The nodes must run release 0.6.0 or later; the backup may be older.
+   * node this way.
    */
   public Backup restoreAndHold(Path backup) {
     return restoreId == null

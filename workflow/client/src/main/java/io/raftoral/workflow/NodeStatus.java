@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
  * @param stateDigest the hexadecimal SHA-256 digest of the replicated state at {@code digestIndex};
  *     it is equal on all nodes at the same index
  * @param openRuns the number of runs that have not ended
- * @param freeDiskBytes the free space on the node's data disk; -1 if unknown, as for release 0.1.0
+ * @param freeDiskBytes the free space on the node's data disk; -1 if unknown
  * @param warnings descriptions of problems that need an operator's attention; empty if there are
  *     none
  * @param clockAheadMs how many milliseconds the node's clock is ahead of the median of the voters'
  *     clocks; null if unknown
- * @param blockedRuns the number of runs that are blocked on the node; 0 for release 0.1.0
+ * @param blockedRuns the number of runs that are blocked on the node
  * @param console the URL of the node's console, such as {@code http://127.0.0.1:7180}; null if it
  *     has none
  * @param share the fraction of workflows that the node owns, from 0 to 1; see {@link Owners}
  * @param format the format version of the log and state, which increases once every member supports
- *     a newer one; 0 for older releases
- * @param labels the node's {@linkplain NodeBuilder#label labels}, sorted; empty for older releases
- * @param build the node's build and replay check; null for older releases
+ *     a newer one; 0 if unknown
+ * @param labels the node's {@linkplain NodeBuilder#label labels}, sorted
+ * @param build the node's build and replay check; null if unknown
  */
 public record NodeStatus(
     String node,

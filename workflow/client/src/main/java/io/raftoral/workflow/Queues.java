@@ -3,9 +3,9 @@ package io.raftoral.workflow;
 import java.util.List;
 
 /**
- * Creates and manages queues, which limit the concurrency and start rate of runs and side effects. Queues are
- * replicated: their limits apply to the whole cluster and hold through node failures. See {@link RaftoralClient#queues}
- * and {@link StartOptions#withQueue(QueueEntry)}.
+ * Creates and manages queues, which limit the concurrency and start rate of runs and side effects.
+ * Queues are replicated: their limits apply to the whole cluster and hold through node failures.
+ * See {@link RaftoralClient#queues} and {@link StartOptions#withQueue(QueueEntry)}.
  *
  * <p>Every modifying method returns once the change is committed, and can be retried.
  */
@@ -14,59 +14,63 @@ public interface Queues {
   String NO_QUEUE = "none";
 
   /**
-   * Returns a view that uses optimistic locking: a change is refused if the queue has changed since the given revision.
+   * Returns a view that uses optimistic locking: a change is refused if the queue has changed since
+   * the given revision.
    *
    * <pre>{@code
    * QueueDescription seen = queues.describe("payments");
    * queues.ifUnchanged(seen.revision()).put("payments", seen.limits().withRunning(5));
    * }</pre>
    *
-   * @param revision the revision from a description, {@link #NO_QUEUE} to create a queue, or empty to match any
-   *     revision
+   * @param revision the revision from a description, {@link #NO_QUEUE} to create a queue, or empty
+   *     to match any revision
    * @return a view that refuses conflicting changes with code {@code ID_IN_USE}
    */
   Queues ifUnchanged(String revision);
 
   /**
-   * Creates a queue or replaces its limits, with immediate effect. Active runs continue, so a lower limit is reached
-   * only once enough of them have ended.
+   * Creates a queue or replaces its limits, with immediate effect. Active runs continue, so a lower
+   * limit is reached only once enough of them have ended.
    *
    * @param name the queue name, at most {@value QueueEntry#MAX_NAME_BYTES} bytes of UTF-8
-   * @throws RefusedException with code {@code UNAVAILABLE} while a cluster member runs a release that does not support
-   *     queues
    */
   void put(String name, QueueLimits limits);
 
   /**
-   * Creates a queue, or updates its limits only if they differ from the previous declaration. Call this at service
-   * startup. Limits that an operator has {@linkplain #put put} remain in effect until a release declares different
-   * ones.
+   * Creates a queue, or updates its limits only if they differ from the previous declaration. Call
+   * this at service startup. Limits that an operator has {@linkplain #put put} remain in effect
+   * until a release declares different ones.
    */
   void declare(String name, QueueLimits limits);
 
-  /** Stops dispatching from the queue. Active runs continue, and the queue still accepts new runs. */
+  /**
+   * Stops dispatching from the queue. Active runs continue, and the queue still accepts new runs.
+   */
   void pause(String name);
 
   /** Resumes a paused or draining queue, so that it both dispatches and accepts runs. */
   void resume(String name);
 
-  /** Stops accepting new runs. Runs that are already queued still start as permits become available. */
+  /**
+   * Stops accepting new runs. Runs that are already queued still start as permits become available.
+   */
   void drain(String name);
 
   /**
-   * Ends all currently queued runs as {@link RunStatus#TERMINATED}. With thousands of runs, this completes shortly
-   * after the call returns.
+   * Ends all currently queued runs as {@link RunStatus#TERMINATED}. With thousands of runs, this
+   * completes shortly after the call returns.
    */
   void purge(String name);
 
   /**
-   * Terminates all currently queued runs idempotently. Repeating the call with the same {@code requestId} does not
-   * affect runs queued since the first call.
+   * Terminates all currently queued runs idempotently. Repeating the call with the same {@code
+   * requestId} does not affect runs queued since the first call.
    */
   void purge(String name, String requestId);
 
   /**
-   * Deletes a queue that has no queued runs. Active runs continue. Does nothing if the queue does not exist.
+   * Deletes a queue that has no queued runs. Active runs continue. Does nothing if the queue does
+   * not exist.
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if runs are queued
    */

@@ -235,8 +235,7 @@ public interface RaftoralClient extends AutoCloseable {
    * the handler's result. Use {@link #with} for start options; their request ID also deduplicates
    * the update. The run stays started if the update fails.
    *
-   * @throws RefusedException as {@link #start(WorkflowType, String, Object)} and {@link #update}
-   *     do, and while a member runs release 0.4.0 or older
+   * @throws RefusedException as {@link #start(WorkflowType, String, Object)} and {@link #update} do
    * @throws UpdateFailedException if the workflow rejected the update or its handler failed
    */
   default <I, R extends @Nullable Object> R startAndUpdate(
@@ -348,8 +347,7 @@ public interface RaftoralClient extends AutoCloseable {
    * restarted or reused. A continue-as-new successor counts as the same run, except for a restart
    * from a position, because positions belong to one journal.
    *
-   * <p>All these requests are refused while a cluster member runs an older release. The two clients
-   * share connections, so closing either closes both.
+   * <p>The two clients share connections, so closing either closes both.
    *
    * @param run the run number; see {@link RunSummary#run}
    */
@@ -501,8 +499,8 @@ public interface RaftoralClient extends AutoCloseable {
    * </ul>
    *
    * @param step the name of the side effect; empty for all that wait, or have ended the run
-   * @throws RefusedException with code {@code BAD_REQUEST} if there is no such step, if a failed
-   *     run cannot safely keep the key, or while a member runs release 0.6.0
+   * @throws RefusedException with code {@code BAD_REQUEST} if there is no such step, or if a failed
+   *     run cannot safely keep the key
    */
   default void retryStep(String id, String step) {
     retryStep(id, step, UUID.randomUUID().toString());
@@ -519,7 +517,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param step the name of the side effect
    * @throws RefusedException with code {@code RUN_ENDED}, or {@code BAD_REQUEST} if the step is not
-   *     waiting, or while a member runs release 0.6.0
+   *     waiting
    */
   default void failStep(String id, String step) {
     failStep(id, step, UUID.randomUUID().toString());
@@ -584,8 +582,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @param run its number, {@link RunSummary#run}
    * @return false if the ID had no such run, for example because an earlier call deleted it
    * @throws RefusedException with code {@code BAD_REQUEST} if the run is open, if its parent is
-   *     open, if the latest run of the ID was restarted from it or took over its children, or while
-   *     a member of the cluster runs release 0.3.0 or older
+   *     open, or if the latest run of the ID was restarted from it or took over its children
    */
   default boolean delete(String id, long run) {
     throw new UnsupportedOperationException(
@@ -594,9 +591,10 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Deletes all runs of a workflow ID, and removes their large values from the {@link PayloadStore}
-   * without waiting for its backup window. This includes the values of runs that have expired, but
-   * not those that release 0.5.0 wrote. Backups then lack those values. Exported copies are not
-   * deleted. Safe to repeat; do not start the ID until it has returned.
+   * without waiting for its backup window. This includes the values of runs that have expired.
+   * Backups then lack those values. Exported copies are not deleted. Safe to repeat; do not start
+   * the ID until it has returned. For objects that it cannot find after an upgrade, see {@code
+   * UPGRADING.md}.
    *
    * @throws RefusedException as {@link #delete(String, long)} does, or if another workflow, such as
    *     the parent, still refers to one of the values
@@ -766,7 +764,7 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Returns a page of a run's journal with at most {@code limit} entries, which is cheaper for the
-   * node. Nodes running release 0.2.0 or older return full pages.
+   * node.
    *
    * @param limit 1 to {@value HistoryPage#MAX_PAGE_SIZE}
    */
@@ -948,7 +946,7 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Returns the members that are slow, failing or drained, as the responding node sees them. For
-   * nodes that are down, see {@link #clusterStatus()}. Empty while a member runs release 0.6.0.
+   * nodes that are down, see {@link #clusterStatus()}.
    */
   default List<ImpairedNode> impairedNodes() {
     return List.of();

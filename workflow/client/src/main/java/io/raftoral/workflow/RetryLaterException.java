@@ -7,9 +7,6 @@ import java.time.Duration;
  * Thrown by a side effect to set a minimum delay before its next attempt, for example after HTTP
  * status 429 with {@code Retry-After}. If the {@link RetryPolicy} allows another attempt, it starts
  * after this delay or the policy's backoff, whichever is longer. The delay is durable.
- *
- * <p>Runs that started while a cluster member ran release 0.2.0 or older use only the policy's
- * backoff.
  */
 public final class RetryLaterException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param error the last attempt's error, or what blocks the run; empty if there is none
  * @param reportedAt when the side effect last reported progress; null if it has not
  * @param reported the last progress report as JSON, truncated to {@value #MAX_REPORTED} bytes; null
- *     if there is none, in lists, and from nodes of older releases
+ *     if there is none, and in lists
  */
 public record RunActivity(
     String branch,

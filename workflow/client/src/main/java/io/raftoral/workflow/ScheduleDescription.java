@@ -17,10 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param skipped the number of due times skipped because the previous run was open or the catch-up
  *     window had passed; excludes times while paused
  * @param waiting the number of due times waiting for the previous run to end
- * @param ended the outcomes of up to ten recent runs, newest first; empty while a member runs
- *     release 0.2.0 or older
- * @param revision identifies this state of the schedule, for {@link Schedules#ifUnchanged}; empty
- *     if the node runs release 0.2.0 or older
+ * @param ended the outcomes of up to ten recent runs, newest first
+ * @param revision identifies this state of the schedule, for {@link Schedules#ifUnchanged}
  */
 public record ScheduleDescription(
     String id,

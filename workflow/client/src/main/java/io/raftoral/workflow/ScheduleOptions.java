@@ -86,7 +86,7 @@ public record ScheduleOptions(
   /**
    * Returns a copy that gives each run a {@linkplain StartOptions#timeout timeout}, so that a stuck
    * run does not hold up the schedule forever. It counts from the run's start, or from its dispatch
-   * by a queue. The schedule is refused while a cluster member runs a release before 0.7.0.
+   * by a queue.
    *
    * @param changed the timeout, or null for none
    * @throws ConfigurationException if it is shorter than one millisecond
@@ -107,8 +107,7 @@ public record ScheduleOptions(
   /**
    * Returns a copy that has no due times before the given time. An {@linkplain ScheduleTiming.Every
    * interval} counts from it. If a new start has passed by no more than the catch-up window, as
-   * {@code Instant.now()} has, the due times since then still start runs. The schedule is refused
-   * while a cluster member runs a release before 0.9.0.
+   * {@code Instant.now()} has, the due times since then still start runs.
    *
    * @param changed the start, inclusive and truncated to milliseconds, or null for none
    * @throws ConfigurationException unless it is in the years 1970 to 9999
@@ -124,8 +123,7 @@ public record ScheduleOptions(
 
   /**
    * Returns a copy that has no due times from the given time on. A schedule that has ended remains
-   * until it is deleted, and can still be saved. The schedule is refused while a cluster member
-   * runs a release before 0.9.0.
+   * until it is deleted, and can still be saved.
    *
    * @param changed the end, exclusive and truncated to milliseconds, or null for none
    * @throws ConfigurationException unless it is in the years 1970 to 9999
@@ -170,17 +168,16 @@ public record ScheduleOptions(
    * for the overlap policy. A due time is skipped if the queue is full, is draining or has been
    * deleted.
    *
-   * @throws RefusedException from the call that uses these options: with code {@code UNAVAILABLE}
-   *     while a cluster member runs an older release, or {@code UNKNOWN_WORKFLOW} if the queue does
-   *     not exist
+   * @throws RefusedException from the call that uses these options, with code {@code
+   *     UNKNOWN_WORKFLOW} if the queue does not exist
    */
   public ScheduleOptions withQueue(QueueEntry changed) {
     return new ScheduleOptions(overlap, catchUp, headers, changed);
   }
 
   /**
-   * Returns a string that omits unset headers and queue, to match the format of release 0.1.0 that
-   * programs may have stored.
+   * Returns a string that omits unset headers and queue, because programs may have stored that
+   * form.
    */
   @Override
   public String toString() {

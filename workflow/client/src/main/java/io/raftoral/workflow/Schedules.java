@@ -154,9 +154,7 @@ public interface Schedules {
    *
    * @param id the schedule ID, at most 200 bytes of UTF-8
    * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression is invalid or
-   *     never due, {@code UNKNOWN_TYPE} if the workflow type is not registered, or {@code
-   *     UNAVAILABLE} if a different schedule has this ID while a cluster member runs a release that
-   *     cannot update schedules
+   *     never due, or {@code UNKNOWN_TYPE} if the workflow type is not registered
    */
   default <I> void put(
       String id,
@@ -294,8 +292,7 @@ public interface Schedules {
    * }</pre>
    *
    * @param revision the revision from a description, or empty to match any revision
-   * @return a view that refuses conflicting changes with code {@code ID_IN_USE}, and changes with
-   *     {@code UNAVAILABLE} while a member runs an older release
+   * @return a view that refuses conflicting changes with code {@code ID_IN_USE}
    */
   default Schedules ifUnchanged(String revision) {
     throw new UnsupportedOperationException(
@@ -329,7 +326,7 @@ public interface Schedules {
 
   /**
    * Returns a warning if a backfill from this time includes due times whose runs may have expired,
-   * according to the current retention settings. Nodes of release 0.5.0 and older report none.
+   * according to the current retention settings.
    */
   default Optional<String> backfillWarning(String id, Instant from) {
     return Optional.empty();

@@ -16,13 +16,13 @@ public enum Scheduling {
   /**
    * Branches and handlers take turns, and switch only where they wait. They share the run's fields,
    * and handlers may wait and call side effects. Applies to runs that start after every member has
-   * been upgraded to release 0.5.0 and to code that selects this scheduler.
+   * been upgraded to code that selects this scheduler.
    */
   COOPERATIVE,
 
   /**
    * Branches run in parallel. They read a snapshot of the replicated variables and cannot assign
-   * them, and handlers cannot wait. Releases before 0.5.0 have only this scheduler.
+   * them, and handlers cannot wait.
    */
   THREADS
 }

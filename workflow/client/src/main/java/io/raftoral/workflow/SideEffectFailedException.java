@@ -47,10 +47,7 @@ public final class SideEffectFailedException extends RaftoralException {
     return type == RetryLaterException.class ? isA(type) : failureType.equals(type.getName());
   }
 
-  /**
-   * Returns whether the original exception was of the given class or a subclass. For runs that
-   * predate the upgrade of all nodes to release 0.2.0, only the exact class matches.
-   */
+  /** Returns whether the original exception was of the given class or a subclass. */
   public boolean isA(Class<? extends Throwable> type) {
     return failureType.equals(type.getName())
         || getCause() instanceof RecordedException recorded && recorded.isA(type);

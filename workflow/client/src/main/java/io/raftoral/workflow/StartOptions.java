@@ -99,8 +99,7 @@ public record StartOptions(
    * Returns a copy that delays the start of the workflow code, for example to send a reminder next
    * week. The run exists immediately: it can be found by ID and cancelled, and signals sent during
    * the delay are buffered. The timeout counts from the end of the delay. Continue-as-new
-   * successors are not delayed. The start is refused while a cluster member runs a release that
-   * does not support delays.
+   * successors are not delayed.
    *
    * @param changed the delay, at most {@link #MAX_DELAY}
    */
@@ -173,17 +172,13 @@ public record StartOptions(
    * can be found by ID and cancelled, and signals sent while it is queued are buffered. The timeout
    * counts from when its code starts. The run and its continue-as-new successors hold the permit
    * until the last one ends, unless it is released for a {@linkplain QueueLimits#longSleep long
-   * sleep}. The start is refused while a cluster member runs a release that does not support
-   * queues.
+   * sleep}.
    */
   public StartOptions withQueue(QueueEntry entry) {
     return new StartOptions(timeout, idReuse, signal, requestId, headers, delay, entry);
   }
 
-  /**
-   * Returns a string that omits an unset queue, to match the format of earlier releases that
-   * programs may have stored.
-   */
+  /** Returns a string that omits an unset queue, because programs may have stored that form. */
   @Override
   public String toString() {
     return "StartOptions[timeout="

@@ -9,8 +9,7 @@ import java.util.List;
  * @param tasks one entry per task name that has open tasks or a worker, sorted by name
  * @param workers the workers that have contacted a node in the last 15 seconds or hold a lease,
  *     sorted by name
- * @param unresponsiveNodes the nodes whose tasks are missing, because they did not respond or run
- *     an older release
+ * @param unresponsiveNodes the nodes whose tasks are missing, because they did not respond
  */
 public record TaskStatus(
     List<Demand> tasks, List<ConnectedWorker> workers, List<String> unresponsiveNodes) {

@@ -26,7 +26,7 @@ public interface Watchable {
    * @throws WorkflowFailedException after the last value, if the run did not complete
    * @throws RefusedException with {@code UNKNOWN_WORKFLOW} if a run to be read was deleted. With
    *     {@code BAD_REQUEST} if the workflow class has no such variable, the cursor is from before a
-   *     restore, the run uses {@link Scheduling#THREADS}, or a member runs release 0.5.0 or older
+   *     restore, or the run uses {@link Scheduling#THREADS}
    * @throws RequestOutcomeUnknownException if the cluster is unavailable, which an open stream
    *     tolerates for at least five minutes, or the thread was interrupted
    */

@@ -331,7 +331,7 @@ public interface WorkflowContext {
    * Starts a child workflow that waits in a queue for a permit. A full or draining queue still
    * accepts the child, because its parent was already accepted.
    *
-   * @throws RefusedException if the queue does not exist, or a member runs release 0.2.0 or older
+   * @throws RefusedException if the queue does not exist
    */
   default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
@@ -349,8 +349,7 @@ public interface WorkflowContext {
 
   /**
    * Sends a signal to the current run of a workflow ID, exactly once. The signals of one branch
-   * arrive in order. This does not wait for the target to handle the signal. It does wait while a
-   * member runs release 0.4.0 or older.
+   * arrive in order. This does not wait for the target to handle the signal.
    *
    * @param value the signal's value, or null for none
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, {@code RUN_ENDED}, {@code
@@ -458,10 +457,7 @@ public interface WorkflowContext {
       "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   <T> T continueAsNew(@Nullable Object input);
 
-  /**
-   * Ends this run and continues as a new one with the given options. The run fails if it passes on
-   * children while a member runs release 0.2.0 or older.
-   */
+  /** Ends this run and continues as a new one with the given options. */
   @SuppressWarnings(
       "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   default <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {

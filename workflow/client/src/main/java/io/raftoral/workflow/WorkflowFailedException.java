@@ -1,7 +1,8 @@
 package io.raftoral.workflow;
 
 /**
- * Thrown when a run ends without a result: it threw an uncaught exception, was cancelled or terminated, or timed out.
+ * Thrown when a run ends without a result: it threw an uncaught exception, was cancelled or
+ * terminated, or timed out.
  */
 public final class WorkflowFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
@@ -15,14 +16,25 @@ public final class WorkflowFailedException extends RaftoralException {
   /** How the run ended. */
   private final RunStatus status;
 
-  /** Creates an exception for a failed run, with the class name and message of the original exception. */
+  /**
+   * Creates an exception for a failed run, with the class name and message of the original
+   * exception.
+   */
   public WorkflowFailedException(String workflow, String failureType, String failureMessage) {
     this(workflow, RunStatus.FAILED, failureType, failureMessage);
   }
 
-  /** Creates an exception for a run that ended without a result, with its final status and failure details. */
-  public WorkflowFailedException(String workflow, RunStatus status, String failureType, String failureMessage) {
-    super(workflow + " failed: " + failureType + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
+  /**
+   * Creates an exception for a run that ended without a result, with its final status and failure
+   * details.
+   */
+  public WorkflowFailedException(
+      String workflow, RunStatus status, String failureType, String failureMessage) {
+    super(
+        workflow
+            + " failed: "
+            + failureType
+            + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
     this.status = status;
     this.failureType = failureType;
     this.failureMessage = failureMessage;
@@ -48,10 +60,7 @@ public final class WorkflowFailedException extends RaftoralException {
     return failureType.equals(type.getName());
   }
 
-  /**
-   * Returns whether the original exception was of the given class or a subclass. For runs that predate the upgrade of
-   * all nodes to release 0.2.0, only the exact class matches.
-   */
+  /** Returns whether the original exception was of the given class or a subclass. */
   public boolean isA(Class<? extends Throwable> type) {
     return is(type) || getCause() instanceof RecordedException recorded && recorded.isA(type);
   }

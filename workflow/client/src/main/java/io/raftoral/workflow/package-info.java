@@ -45,6 +45,12 @@
  *
  * <p>Overloads that take a {@link WorkflowType} belong to the plain API, which is needed only for
  * workflows that are defined at run time.
+ *
+ * <h2>Rolling upgrades</h2>
+ *
+ * <p>This documentation assumes that every node runs this release. The upgrade notes, {@code
+ * UPGRADING.md}, list what is refused or differs in a mixed cluster, and for runs that started on
+ * an older release.
  */
 // This package depends only on lint (for settings) and base. The implementations that start nodes,
 // connect clients and weave classes are loaded as service providers.
