@@ -16,6 +16,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -134,7 +135,7 @@ final class PayloadChecks {
   /** Returns why a map with such keys cannot be stored; empty if it can. */
   private static String checkKeys(Type key) {
     if (key instanceof Class<?> plain
-        && Modifier.isFinal(plain.getModifiers())
+        && (Modifier.isFinal(plain.getModifiers()) || plain == ZoneId.class)
         && !Comparable.class.isAssignableFrom(plain)) {
       return "every node must write the keys in the same order, so let "
           + plain.getSimpleName()

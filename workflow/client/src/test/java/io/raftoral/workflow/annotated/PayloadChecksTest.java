@@ -12,6 +12,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,7 @@ class PayloadChecksTest {
   static class Third {
     final ReplicatedMap<Sku, Integer> stock = new ReplicatedMap<>("stock");
     final ReplicatedMap<Pair, Integer> pairs = new ReplicatedMap<>("pairs");
+    final ReplicatedMap<ZoneId, Integer> zones = new ReplicatedMap<>("zones");
     final ReplicatedList<Map<Sku, Integer>> nested = new ReplicatedList<>("nested");
 
     public void run() {}
@@ -61,7 +63,11 @@ class PayloadChecksTest {
     assertThatThrownBy(() -> WorkflowType.of(Third.class))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll(
-            "Third.stock", "let Sku implement Comparable", "Third.pairs", "Third.nested");
+            "Third.stock",
+            "let Sku implement Comparable",
+            "Third.pairs",
+            "Third.zones",
+            "Third.nested");
     assertThat(WorkflowType.of(Valid.class).edition()).isEqualTo(3);
   }
 
