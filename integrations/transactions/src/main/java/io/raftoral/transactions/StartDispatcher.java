@@ -4,6 +4,7 @@ import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.base.Texts;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -140,8 +141,8 @@ public final class StartDispatcher implements AutoCloseable {
       } catch (SQLException | RuntimeException | OutOfMemoryError failed) {
         if (!failing && !closed) {
           Transactions.LOG.warn(
-              "transactional workflow starts are delayed because raftoral_starts cannot be read; retrying",
-              failed);
+              "transactional workflow starts are delayed because raftoral_starts cannot be read; retrying\n{}",
+              Texts.traceWithoutPasswords(failed));
         }
         failing = true;
         if (!closed) {
@@ -166,7 +167,9 @@ public final class StartDispatcher implements AutoCloseable {
     } catch (SQLException | RuntimeException | OutOfMemoryError failed) {
       Sample last = sample;
       if (!last.refreshFailed() && !closed) {
-        Transactions.LOG.warn("the starts in raftoral_starts cannot be counted; retrying", failed);
+        Transactions.LOG.warn(
+            "the starts in raftoral_starts cannot be counted; retrying\n{}",
+            Texts.traceWithoutPasswords(failed));
       }
       sample = new Sample(last.counts(), last.takenNanos(), true);
     }

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.base;
 
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -14,10 +16,11 @@ public final class Texts {
 
   private static final Pattern SECRET_PARAMETER =
       Pattern.compile(
-          "(?i)((?:password|passwd|pwd|secret|token|accesskey|apikey|signature|sig)\\s?=).+");
+          "(?i)((?:password|passwd|pwd|secret|token|accesskey|apikey|signature|sig)\\s?="
+              + "|\"password\"\\s?:).+");
 
   /** Matches {@code :password@}. A driver may report it as part of an unknown host's name. */
-  private static final Pattern USER_INFO = Pattern.compile("(?<=\\w):(?!//)\\S{1,256}@");
+  private static final Pattern USER_INFO = Pattern.compile("(?<=[\\w/]):(?!//)\\S{1,256}@");
 
   private Texts() {}
 
@@ -29,6 +32,13 @@ public final class Texts {
     String text = JDBC_URL.matcher(message).replaceAll("$1…");
     text = SECRET_PARAMETER.matcher(text).replaceAll("$1…");
     return USER_INFO.matcher(text).replaceAll(":…@");
+  }
+
+  /** Returns a stack trace to log instead of an exception that may quote a password. */
+  public static String traceWithoutPasswords(Throwable failed) {
+    StringWriter trace = new StringWriter();
+    failed.printStackTrace(new PrintWriter(trace));
+    return withoutPasswords(trace.toString().stripTrailing());
   }
 
   /**

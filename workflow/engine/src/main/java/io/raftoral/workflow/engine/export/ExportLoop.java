@@ -14,8 +14,6 @@ import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.ExportReader;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -215,7 +213,7 @@ final class ExportLoop {
     long pauseMs = backoffMs;
     backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
     if (pauseMs == MIN_BACKOFF_MS) {
-      LOG.warn("exporter {} failed, and will retry: {}", name, trace(failed));
+      LOG.warn("exporter {} failed, and will retry: {}", name, Texts.traceWithoutPasswords(failed));
     } else if (pauseMs == MAX_BACKOFF_MS) {
       boolean reported = failure != null;
       failure =
@@ -227,17 +225,10 @@ final class ExportLoop {
               + Texts.start(Texts.withoutPasswords(failed.toString()), MAX_ERROR_CHARS)
               + ". Finished runs are kept until you repair the destination, skip the run (raftoral cluster skip-export) or detach the exporter (raftoral cluster detach-exporter)";
       if (!reported) {
-        LOG.error("{}\n{}", failure, trace(failed));
+        LOG.error("{}\n{}", failure, Texts.traceWithoutPasswords(failed));
       }
     }
     return pauseMs;
-  }
-
-  /** A logger must not get the exception itself, because it or a cause may quote a password. */
-  private static String trace(Throwable failed) {
-    StringWriter trace = new StringWriter();
-    failed.printStackTrace(new PrintWriter(trace));
-    return Texts.withoutPasswords(trace.toString().stripTrailing());
   }
 
   /** Proposes a command until it is applied, or the term is over. */
