@@ -65,7 +65,8 @@ public @interface SideEffect {
    * of edition 3 code makes 30 attempts, from one second up to ten minutes apart, and then
    * {@linkplain Retry#thenWait waits for an operator}. With a {@link #totalTimeout} it fails
    * instead of waiting. In an update handler it fails after three attempts, unless it is part of a
-   * compensation. All other side effects make a single attempt.
+   * compensation. A {@code @Tool} method of the workflow class, and all other side effects, make a
+   * single attempt.
    */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
 

@@ -46,13 +46,15 @@ public final class DeclaredOptions {
   /**
    * Whether edition 3 retries an exception and all of its subclasses, and then waits for an
    * operator instead of throwing it.
+   *
+   * @param waitsByDefault false in an update handler, and for a workflow's own tool
    */
-  public boolean waitsAfter(String exception, boolean isInUpdate) {
+  public boolean waitsAfter(String exception, boolean waitsByDefault) {
     boolean waits =
         retries(options)
             .map(retry -> Annotated.isTrue(retry, "thenWait"))
             .findFirst()
-            .orElse(!isInUpdate && !has("totalTimeout"));
+            .orElse(waitsByDefault && !has("totalTimeout"));
     return waits
         && !Annotated.constant(options, "delivery", "").equals("AT_MOST_ONCE")
         && Stream.concat(Stream.of(options), retries(options))

@@ -69,6 +69,7 @@ final class EffectSite {
   /** The options that the source states. Read on demand, because only edition 3 needs them. */
   private volatile @Nullable Set<String> statedOptions;
 
+  private final boolean isTool;
   private final boolean thenWait;
   private final @Nullable Duration timeout;
   private final @Nullable Duration totalTimeout;
@@ -127,6 +128,9 @@ final class EffectSite {
     delivery = annotation.delivery();
     retry = policy(annotation.retry());
     notOn = MergedOptions.notOn(method);
+    isTool =
+        Arrays.stream(method.getAnnotations())
+            .anyMatch(each -> each.annotationType().getName().matches(".*[.$]Tool"));
     timeout = duration("timeout", annotation.timeout());
     totalTimeout = duration("totalTimeout", annotation.totalTimeout());
     thenWait = annotation.retry().thenWait();
@@ -493,7 +497,7 @@ final class EffectSite {
     boolean hasDefaults =
         context instanceof RunOfFormat run
             && EditionFeature.SAFE_STEP_DEFAULTS.isIn(run.codeEdition());
-    if (!hasDefaults || isStated("retry")) {
+    if (!hasDefaults || isStated("retry") || isToolOf((RunOfFormat) context)) {
       effect =
           effect.withRetry(
               retry.maxAttempts() > 1
@@ -554,6 +558,11 @@ final class EffectSite {
       effect = effect.withNoOp(value -> callNoOp(noOp, arguments, value));
     }
     return effect.call();
+  }
+
+  /** The failure of a workflow's own tool belongs to the model, so it gets no default retries. */
+  private boolean isToolOf(RunOfFormat run) {
+    return isTool && method.getDeclaringClass().isInstance(run.workflowObject());
   }
 
   private boolean isStated(String option) {

@@ -5,6 +5,7 @@ import io.raftoral.workflow.analysis.StepSites;
 import io.raftoral.workflow.analysis.StepSites.Failure;
 import io.raftoral.workflow.analysis.StepSites.Step;
 import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.DeclaredOptions;
@@ -35,7 +36,7 @@ final class CatchRules {
   static final String TIMEOUT = "java/util/concurrent/TimeoutException";
   private static final String CANCELLED = "io/raftoral/workflow/WorkflowCancelledException";
   private static final String EFFECT_FAILED = "io/raftoral/workflow/SideEffectFailedException";
-  private static final String UNCHECKED_IO = "java/io/UncheckedIOException";
+  static final String UNCHECKED_IO = "java/io/UncheckedIOException";
 
   /** The exceptions that the engine or the JVM may throw anywhere. */
   private static final List<String> UNIVERSAL =
@@ -145,8 +146,13 @@ final class CatchRules {
 
   private boolean waitsAfterTimeout(Step step) {
     Declared effect = step.effect();
-    return effect != null
-        && new DeclaredOptions(index, effect).waitsAfter(TIMEOUT, step.isInUpdate());
+    return effect != null && waitsAfter(effect, TIMEOUT, step.isInUpdate());
+  }
+
+  private boolean waitsAfter(Declared effect, String exception, boolean isInUpdate) {
+    boolean isOwnTool =
+        Annotated.isTool(effect.method()) && trace.isWorkflow(ClassIndex.name(effect.owner()));
+    return new DeclaredOptions(index, effect).waitsAfter(exception, !isInUpdate && !isOwnTool);
   }
 
   /** Finds a catch block that runs only after an operator has given up on a waiting step. */
@@ -159,8 +165,7 @@ final class CatchRules {
         steps(tryBlock(caught)).filter(each -> each.effect() != null).allMatch(Step::isInUpdate);
     List<Declared> effects = onlyEffects(caught);
     if (effects.isEmpty()
-        || !effects.stream()
-            .allMatch(each -> new DeclaredOptions(index, each).waitsAfter(exception, isInUpdate))) {
+        || !effects.stream().allMatch(each -> waitsAfter(each, exception, isInUpdate))) {
       return;
     }
     String simple = exception.replaceAll(".*[/$]", "");

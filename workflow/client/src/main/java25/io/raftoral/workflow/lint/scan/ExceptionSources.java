@@ -132,7 +132,14 @@ final class ExceptionSources {
       return true;
     }
     return !(isApi && name.matches("saga|shielded|all|any|race"))
-        && (declares(callee) || ClassIndex.isPlatform(exception) && isUnchecked());
+        && (declares(callee) || mayThrowUndeclared(declaring));
+  }
+
+  /** Whether a class of the JDK or of the API may throw the exception without declaring it. */
+  private boolean mayThrowUndeclared(String owner) {
+    return exception.equals(CatchRules.UNCHECKED_IO)
+        ? owner.matches("java/n?io/.*")
+        : ClassIndex.isPlatform(exception) && isUnchecked();
   }
 
   /** The functions are known if the lambdas are written in the call, or in its list of branches. */
