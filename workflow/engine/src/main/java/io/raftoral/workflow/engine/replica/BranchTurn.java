@@ -420,6 +420,11 @@ public final class BranchTurn {
     return lastMessageBeforeEvent;
   }
 
+  /** Lets all messages that have arrived so far precede the event of the current wait. */
+  void forgetDueEvent() {
+    lastMessageBeforeEvent = Long.MAX_VALUE;
+  }
+
   /** Whether a signal that several branches await may go to this one. */
   public boolean mayReceive(String signal) {
     return handler != null && handler == turns.exclusive()
@@ -447,7 +452,7 @@ public final class BranchTurn {
    * cancellation instead.
    */
   public void resumeAfterWait() {
-    lastMessageBeforeEvent = Long.MAX_VALUE;
+    forgetDueEvent();
     boolean wasCancelled = branch.cancellation().isOwnCancelPending();
     resume();
     if (!wasCancelled) {

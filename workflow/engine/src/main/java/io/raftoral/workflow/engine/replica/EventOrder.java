@@ -225,6 +225,14 @@ final class EventOrder {
     if (oldest != null
         && !(event instanceof Outcome.Received)
         && !waiter.turn.isPrecededBy(oldest.sequence(), event)) {
+      if (event instanceof Outcome.TimerFired fired
+          && earlierTimer(waiter, fired.atMs(), competes) != null
+          && listener(oldest, competes) == waiter.turn
+          && delaysAnEvent(oldest)) {
+        // The earlier timer may have been found due later, and wait for this branch's message.
+        waiter.turn.forgetDueEvent();
+        return waiter.turn;
+      }
       oldest = null;
     }
     BranchTurn listener = oldest == null ? null : listener(oldest, competes);
@@ -239,6 +247,13 @@ final class EventOrder {
     return listener == null && event instanceof Outcome.TimerFired fired
         ? earlierTimer(waiter, fired.atMs(), competes)
         : listener;
+  }
+
+  private boolean delaysAnEvent(Header message) {
+    try (ShortLock _ = host.hold()) {
+      return postponed.stream()
+          .anyMatch(each -> message.sequence() <= each.lastMessageBeforeEvent());
+    }
   }
 
   private @Nullable Header oldestMessage(Outcome event, Predicate<Waiter> competes) {

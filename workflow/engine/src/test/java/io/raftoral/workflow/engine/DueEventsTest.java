@@ -1,0 +1,43 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The order of timers and messages that are due at the same time. */
+class DueEventsTest {
+  @ParameterizedTest
+  @EnumSource(names = {"EDITION_1", "EDITION_2"})
+  void aTimerTakesTheMessageForWhichAnEarlierTimerWaits(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  List<String> events = new ArrayList<>();
+                  context.onSignal("add", String.class, events::add);
+                  context.onSignal(
+                      "remind",
+                      String.class,
+                      _ -> {
+                        context.sleep(SECOND);
+                        events.add("reminder");
+                      });
+                  context.sleep(SECOND.multipliedBy(2));
+                  return String.join(" ", events);
+                }));
+    cluster.signal("remind", "");
+    cluster.proposeSignal("add", "a");
+    cluster.commitOnce();
+    // The main code finds its timer due before "b" arrives, and the handler only afterwards.
+    cluster.proposeSignal("add", "b");
+    cluster.runAhead(2_000);
+
+    cluster.assertResult("a b reminder");
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+}
