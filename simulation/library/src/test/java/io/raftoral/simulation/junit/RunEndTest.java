@@ -96,7 +96,7 @@ class RunEndTest {
   }
 
   @ParameterizedTest(name = "edition {0}, cleanup {1}")
-  @CsvSource({"2, step", "3, step", "3, unshielded", "3, sleep", "3, fork"})
+  @CsvSource({"2, step", "3, step", "3, unshielded", "3, sleep", "3, fork", "3, handlers"})
   void aDepositDuringTheCleanupOfAContinuationReachesTheNextRun(int edition, String cleanup) {
     var type =
         account(
@@ -110,6 +110,10 @@ class RunEndTest {
                   case "step" -> context.shielded(release::call);
                   case "sleep" -> context.shielded(() -> sleep(context, 5));
                   case "fork" -> context.shielded(() -> context.all(List.of(release, release)));
+                  case "handlers" -> {
+                    context.shielded(release::call);
+                    context.shielded(() -> context.await(context::handlersFinished));
+                  }
                   default -> release.call();
                 }
               }
@@ -207,6 +211,33 @@ class RunEndTest {
   }
 
   @Test
+  void aMessageIsHandledIfTheCodeReturnsAfterFailedCleanupThatSlept() {
+    var type =
+        type(
+            3,
+            (context, _) -> {
+              AtomicInteger balance = new AtomicInteger();
+              context.onSignal("deposit", Integer.class, (Integer each) -> balance.addAndGet(each));
+              try {
+                try {
+                  return context.<Integer>continueAsNew(0);
+                } finally {
+                  context.shielded(() -> 1 / sleep(context, 5));
+                }
+              } catch (ArithmeticException _) {
+                return balance.get();
+              }
+            });
+    try (VirtualCluster cluster = open(type)) {
+      SimulatedRun<Integer> run = cluster.start(type, "w", 0);
+      run.signal("deposit", 7);
+
+      assertThat(run.result()).isEqualTo(7);
+      assertThat(warnings(cluster)).isEmpty();
+    }
+  }
+
+  @Test
   void handlersRunAgainIfFailedCleanupReplacesTheContinuation() {
     var type =
         account(
@@ -256,6 +287,46 @@ class RunEndTest {
       assertThat(calls).isEqualTo(edition == 3 ? List.of("charge", "refund") : List.of("charge"));
       assertThat(warnings(cluster))
           .isEqualTo(edition == 3 ? List.of() : List.of("compensation-incomplete"));
+    }
+  }
+
+  @ParameterizedTest(name = "in a branch: {0}")
+  @ValueSource(booleans = {false, true})
+  void aSagaThatEndsDuringTheCleanupOfAContinuingHandlerCompensates(boolean inBranch) {
+    var type =
+        account(
+            3,
+            (context, _) -> {
+              context.onSignal(
+                  "roll",
+                  Integer.class,
+                  (Integer _) -> {
+                    try {
+                      context.continueAsNew(1);
+                    } finally {
+                      context.shielded(() -> sleep(context, 10));
+                    }
+                  });
+              Callable<Integer> order =
+                  () ->
+                      context.saga(
+                          saga -> {
+                            saga.compensateWith(() -> step(context, "refund", 10));
+                            step(context, "charge", 10);
+                            return sleep(context, 5);
+                          });
+              return inBranch ? context.any(List.of(order)) : order.call();
+            });
+    try (VirtualCluster cluster = open(type)) {
+      SimulatedRun<Integer> run = cluster.start(type, "w", 0);
+      cluster.advance(ofSeconds(1));
+      run.signal("roll", 0);
+      cluster.advance(ofSeconds(5));
+      cluster.restartAll();
+
+      assertThat(run.result()).isEqualTo(1);
+      assertThat(calls).containsExactly("charge", "refund");
+      assertThat(warnings(cluster)).isEmpty();
     }
   }
 
@@ -601,6 +672,24 @@ class RunEndTest {
 
       assertThat(status(cluster)).isEqualTo(edition == 3 ? RunStatus.CANCELLED : RunStatus.FAILED);
       assertThat(warnings(cluster)).isEqualTo(edition == 3 ? List.of() : List.of("code"));
+    }
+  }
+
+  @Test
+  void anAnyThatLosesARaceAfterAFailureIsNotReported() {
+    var type =
+        type(
+            2,
+            (context, zero) -> {
+              Callable<Integer> quote =
+                  () ->
+                      context.any(
+                          List.<Callable<Integer>>of(() -> 1 / zero, () -> sleep(context, 60)));
+              return context.race(List.<Callable<Integer>>of(quote, () -> sleep(context, 5)));
+            });
+    try (VirtualCluster cluster = open(type)) {
+      assertThat(cluster.start(type, "w", 0).result()).isZero();
+      assertThat(warnings(cluster)).isEmpty();
     }
   }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Format;
@@ -60,6 +61,48 @@ class EndOfRunMessagesTest {
     cluster.nodes.elect(2);
     cluster.assertResult("done");
     assertThat(ledger).containsExactly("a");
+  }
+
+  @Test
+  void aContinuationThatOvertakesTheLastStepOfASagaCompensatesIt() {
+    WorkflowCode<String, String> code =
+        (context, input) -> {
+          context.onSignal("roll", String.class, _ -> context.continueAsNew("rolled"));
+          if (!input.isEmpty()) {
+            return input;
+          }
+          return context.saga(
+              saga -> {
+                context.receive("go", String.class);
+                String receipt = timedCall(context, "charge");
+                saga.compensateWith(() -> timedCall(context, "refund"));
+                return receipt;
+              });
+        };
+    RacingCluster cluster = RacingCluster.running(Rules.EDITION_2.type(code).withEdition(3));
+    cluster.proposeSignal("go", "");
+    cluster.commitOnce();
+    cluster.runAhead(0);
+    cluster.commitOnce();
+    cluster.proposeSignal("roll", "");
+    cluster.runAhead(0);
+    assertThat(ledger).containsExactly("charge");
+
+    cluster.assertResult("rolled");
+    assertThat(ledger).containsExactly("charge", "refund");
+  }
+
+  private String timedCall(WorkflowContext context, String name) {
+    return context
+        .sideEffect(
+            name,
+            String.class,
+            _ -> {
+              ledger.add(name);
+              return name;
+            })
+        .withTimeout(SECOND)
+        .call();
   }
 
   @Test

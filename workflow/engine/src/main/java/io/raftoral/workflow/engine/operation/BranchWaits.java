@@ -308,7 +308,9 @@ final class BranchWaits {
             && !received.entry().name().equals(signal)) {
           dispatcher.handle(received);
         } else if (outcome != null || branch.requireTurn().isConditionMet()) {
-          if (outcome instanceof Outcome.TimerFired) {
+          // Repeating a wait behind a closed gate would not handle a message either.
+          if (outcome instanceof Outcome.TimerFired
+              && !(signal.isEmpty() && context.incarnation.handlerGate().isClosedFor(branch))) {
             context.lastTurn().onNoMessage(branch, signal);
           }
           return outcome;

@@ -98,7 +98,10 @@ final class CooperativeFork<T extends @Nullable Object> {
       parent.sagas().unsettledSteps().markOutlastedCancel();
     }
     if (failure != null) {
-      if (hasCancelledBranch && !(failure instanceof WorkflowCancelledException)) {
+      // The result of a loser is ignored.
+      if (hasCancelledBranch
+          && !(failure instanceof WorkflowCancelledException)
+          && !parent.cancellation().isOwnCancelPending()) {
         context.warn(
             RunWarning.CODE,
             "a cancelled any threw the failure of its first branch; edition 3 throws the cancellation");

@@ -42,7 +42,8 @@ record CooperativeScheduler(RunContext context) implements BranchScheduler {
     }
     if (!context.has(RunFeature.INBOX_CHECKS)
         || branch.journal().isPastHandlerEnd()
-        || branch.scope().isNested()) {
+        || branch.scope().isNested()
+        || context.incarnation.handlerGate().isClosedFor(branch)) {
       return true;
     }
     Outcome next = branch.journal().peekNext();

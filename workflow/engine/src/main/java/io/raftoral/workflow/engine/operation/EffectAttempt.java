@@ -10,6 +10,7 @@ import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -278,10 +279,18 @@ final class EffectAttempt<T extends @Nullable Object> {
     blockOnUnrecordedState();
     // Otherwise the code gets the result first, because it may register the compensation
     // afterwards.
-    if (!context.has(EditionFeature.CONTINUATIONS_COMPENSATE)) {
+    boolean returnsFirst = context.has(EditionFeature.CONTINUATIONS_COMPENSATE);
+    if (!returnsFirst) {
       HandlerBranches.throwHandlerFailure(branch, false);
     }
-    var _ = context.waits().handleOvertakingMessages(branch);
+    try {
+      var _ = context.waits().handleOvertakingMessages(branch);
+    } catch (ContinueAsNew continuation) {
+      if (!returnsFirst) {
+        throw continuation;
+      }
+      branch.handlerFailures().addHandlerFailure(continuation);
+    }
     context.lastTurn().onResumed(branch);
     return done.result();
   }

@@ -360,6 +360,9 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                   // Receives the cancellation that the saga's last step has deferred.
                   sleep(Duration.ZERO);
                 }
+                if (incarnation.handlerGate().delaysSagaOf(branch)) {
+                  await(() -> !incarnation.handlerGate().delaysSagaOf(branch));
+                }
                 branch.cancellation().rethrowSwallowedCancel();
                 if (has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
                   HandlerBranches.throwHandlerFailure(branch, true);

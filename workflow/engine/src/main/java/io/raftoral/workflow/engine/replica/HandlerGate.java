@@ -58,6 +58,20 @@ public final class HandlerGate {
     return cleanupConditions.get() > 0;
   }
 
+  /**
+   * Whether a branch has to wait before it keeps a saga's steps, because a handler's continuation
+   * will interrupt it once that handler has cleaned up.
+   */
+  public boolean delaysSagaOf(Branch branch) {
+    Branch unwound = unwinding;
+    return unwound != null
+        && unwound.scope().isHandler()
+        && !isCleanupWaiting()
+        && !branch.scope().belongsToHandler()
+        && !branch.cancellation().isShielded()
+        && !branch.cancellation().hasObservedCancel();
+  }
+
   /** Called when code fixes the next run's input. Returns how many handlers that reflects. */
   public long onContinue(Branch caller) {
     BranchScope scope = caller.scope();
