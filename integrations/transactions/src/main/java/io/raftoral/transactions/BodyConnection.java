@@ -10,6 +10,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,10 @@ final class BodyConnection implements InvocationHandler {
           "\\s*(commit|rollback(?!\\s+(\\w+\\s+)?to\\b)|abort|end|begin|start\\s+transaction)\\b.*",
           Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
+  /** The methods that execute one statement, unlike a batch. */
+  private static final Set<String> STATEMENT_CALLS =
+      Set.of("execute", "executeQuery", "executeUpdate", "executeLargeUpdate");
+
   private static final String ACTIVE_TRANSACTION = "25001";
 
   private final Connection connection;
@@ -39,14 +45,22 @@ final class BodyConnection implements InvocationHandler {
   /** The last error with which the database rolled the transaction back, such as a deadlock. */
   private @Nullable SQLException rollbackCause;
 
-  private BodyConnection(Connection connection, boolean isStep) {
+  /** Shared by transactions, and cleared unless the database is a MariaDB that does so. */
+  private final AtomicBoolean mayRollBackOnTimeout;
+
+  /** Whether the transaction may have work that a rollback would lose. */
+  private boolean hasBegun;
+
+  private BodyConnection(
+      Connection connection, boolean isStep, AtomicBoolean mayRollBackOnTimeout) {
     this.connection = connection;
     this.isStep = isStep;
+    this.mayRollBackOnTimeout = mayRollBackOnTimeout;
   }
 
   /** The connection for the body of {@code once}. */
   static Connection ofStep(Connection connection) {
-    return new BodyConnection(connection, true).proxy();
+    return new BodyConnection(connection, true, new AtomicBoolean()).proxy();
   }
 
   /**
@@ -54,8 +68,9 @@ final class BodyConnection implements InvocationHandler {
    * transaction.
    */
   static <T extends @Nullable Object, E extends Exception> T runChecked(
-      Connection connection, TransactionBody<T, E> body) throws SQLException, E {
-    BodyConnection handler = new BodyConnection(connection, false);
+      Connection connection, AtomicBoolean mayRollBackOnTimeout, TransactionBody<T, E> body)
+      throws SQLException, E {
+    BodyConnection handler = new BodyConnection(connection, false, mayRollBackOnTimeout);
     T result = body.run(handler.proxy());
     Dialects.checkNotAborted(connection);
     // PostgreSQL can recover at a savepoint. Other databases silently begin a new transaction.
@@ -172,15 +187,45 @@ final class BodyConnection implements InvocationHandler {
           if (type == Statement.class) {
             rejectTransactionControl(arguments);
           }
+          boolean isFirst = STATEMENT_CALLS.contains(method.getName()) && isBeforeTransaction();
           try {
             return call(statement, method, arguments);
           } catch (SQLException failed) {
-            if (!isStep && hasRolledBack(failed)) {
+            boolean losesNothing = isFirst && SqlFailures.isLockTimeout(failed);
+            if (!isStep && !losesNothing && hasRolledBack(failed)) {
               rollbackCause = failed;
             }
             throw failed;
           }
         });
+  }
+
+  /**
+   * Whether MariaDB, which would roll back after a lock timeout, has not begun the transaction.
+   * Only the server knows, because starts and frameworks bypass this proxy.
+   */
+  private boolean isBeforeTransaction() {
+    if (hasBegun || !mayRollBackOnTimeout.get()) {
+      return false;
+    }
+    hasBegun = true;
+    try {
+      if (!connection.getMetaData().getDatabaseProductName().equalsIgnoreCase("MariaDB")) {
+        mayRollBackOnTimeout.set(false);
+        return false;
+      }
+      try (Statement statement = connection.createStatement();
+          ResultSet state =
+              statement.executeQuery("SELECT @@innodb_rollback_on_timeout, @@in_transaction")) {
+        if (state.next()) {
+          mayRollBackOnTimeout.set(state.getBoolean(1));
+          hasBegun = state.getBoolean(2);
+        }
+      }
+    } catch (SQLException unknown) {
+      Transactions.LOG.debug("cannot tell whether a transaction has begun", unknown);
+    }
+    return !hasBegun;
   }
 
   /**

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,6 +81,7 @@ public final class Transactions extends WorkflowStarts {
   private final Envelopes envelopes;
   private final StartOutbox outbox;
   private final StepTable steps = new StepTable();
+  private final AtomicBoolean mayRollBackOnTimeout = new AtomicBoolean(true);
 
   private Transactions(
       DataSource database,
@@ -533,7 +535,7 @@ public final class Transactions extends WorkflowStarts {
     try {
       return scope.inTransaction(
           StatementCanceller.<T, E>around(
-              connection -> BodyConnection.runChecked(connection, body)));
+              connection -> BodyConnection.runChecked(connection, mayRollBackOnTimeout, body)));
     } catch (SQLException failed) {
       throw transactionFailure("a transaction", failed);
     }

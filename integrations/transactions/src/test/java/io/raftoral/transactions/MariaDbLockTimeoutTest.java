@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.StartOptions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
@@ -19,16 +20,20 @@ class MariaDbLockTimeoutTest {
   private static TransactionBody<Integer, SQLException> catching(String blocked) {
     return connection -> {
       Database.update(connection, "INSERT INTO payments VALUES (1)");
-      assertThatThrownBy(
-              () ->
-                  Database.update(
-                      connection,
-                      "SET STATEMENT innodb_lock_wait_timeout = 1, lock_wait_timeout = 1 FOR "
-                          + blocked))
-          .hasMessageContaining("Lock wait timeout");
+      timeOut(connection, blocked);
       Database.update(connection, "INSERT INTO payments VALUES (2)");
       return 2;
     };
+  }
+
+  private static void timeOut(Connection connection, String blocked) {
+    assertThatThrownBy(
+            () ->
+                Database.update(
+                    connection,
+                    "SET STATEMENT innodb_lock_wait_timeout = 1, lock_wait_timeout = 1 FOR "
+                        + blocked))
+        .hasMessageContaining("Lock wait timeout");
   }
 
   @ParameterizedTest
@@ -68,6 +73,30 @@ class MariaDbLockTimeoutTest {
       assertThat(transactions.inTransaction(catching("INSERT INTO audits VALUES (1)")))
           .isEqualTo(2);
       assertThat(database.number("SELECT count(*) FROM payments")).isEqualTo(rollsBack ? 2 : 6);
+
+      // Nothing is lost if the transaction had not begun.
+      transactions.inTransaction(
+          connection -> {
+            Database.update(connection, "SET @attempts = 2");
+            timeOut(connection, "UPDATE accounts SET cents = 3");
+            timeOut(connection, "UPDATE accounts SET cents = 3");
+            Database.update(connection, "INSERT INTO payments VALUES (3)");
+            return 1;
+          });
+      assertThat(database.number("SELECT count(*) FROM payments")).isEqualTo(rollsBack ? 3 : 7);
+
+      if (rollsBack) {
+        // A start begins the transaction without the body's connection.
+        assertThatThrownBy(
+                () ->
+                    transactions.inTransaction(
+                        connection -> {
+                          transactions.record("order", "o-2", "1", StartOptions.DEFAULT);
+                          timeOut(connection, "UPDATE accounts SET cents = 3");
+                          return 1;
+                        }))
+            .hasMessageContaining("nothing was committed");
+      }
     }
   }
 }
