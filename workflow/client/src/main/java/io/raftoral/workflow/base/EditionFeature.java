@@ -118,6 +118,9 @@ public enum EditionFeature {
   /** After two continuations, the run forgets the request IDs from before its ID was reused. */
   FORGOTTEN_ID_REUSE(3),
 
+  /** A message with a known request ID is refused wherever it is seen to differ. */
+  STRICT_REDELIVERIES(3),
+
   /** Side effects use their run's chat memory, and never the application's. */
   PRIVATE_CHAT_MEMORY(3),
 

@@ -8,6 +8,7 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Envelopes;
@@ -15,6 +16,7 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -129,17 +131,95 @@ class ReusedRequestIdTest {
   @ParameterizedTest(name = "{index}: {3}")
   @MethodSource("values")
   void aValueIsComparedByItsContent(boolean encrypted, String first, String second, Fate fate) {
-    open(Format.NEWEST, 2);
+    open(Format.NEWEST, 3);
     if (encrypted) {
-      envelopes = Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));
-      cluster.nodes.reconfigure(config -> config.withEnvelopes(envelopes));
-      restartNodes(Format.NEWEST);
+      encrypt(Format.NEWEST, key());
     }
     start();
     signal("1", first);
 
     assertThat(signal("1", second)).as("in the same run").isEqualTo(fate != Fate.DELIVERED);
     assertThat(sendToNextRun(second)).isEqualTo(fate);
+  }
+
+  @ParameterizedTest(name = "{index}: {3}")
+  @MethodSource("values")
+  void edition2WarnsOfWhatMayBeARedelivery(
+      boolean encrypted, String first, String second, Fate fate) {
+    open(Format.NEWEST, 2);
+    if (encrypted) {
+      encrypt(Format.NEWEST, key());
+    }
+    start();
+    signal("1", first);
+
+    // Release 0.8.0 promised not to compare encrypted values, or the content of long ones.
+    boolean warns = fate == Fate.DELIVERED && (encrypted || first.length() > 65_536);
+    assertThat(signal("1", second)).isEqualTo(fate != Fate.DELIVERED || warns);
+    assertWarned(warns);
+    assertThat(sendToNextRun(second)).isEqualTo(fate == Fate.REFUSED ? Fate.DROPPED : fate);
+    assertWarned(fate == Fate.REFUSED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDifferentValueIsRefusedDirectlyAfterAnIdReuse(boolean encrypted) {
+    open(Format.NEWEST, 2);
+    if (encrypted) {
+      encrypt(Format.NEWEST, key());
+    }
+    start();
+    signal("1", "{'from':'a','to':'b'}");
+    finish();
+    start();
+    assertThat(signal("1", "{'from':'b','to':'a'}")).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Format.EIGHTH, Format.NINTH})
+  void aMessageHasADigestOnlyIfItsHashIsStored(int format) {
+    AtomicInteger digests = new AtomicInteger();
+    ValueCodec key = key();
+    open(format, 2);
+    encrypt(
+        format,
+        new ValueCodec() {
+          @Override
+          public Encoded encode(byte[] value) {
+            return key.encode(value);
+          }
+
+          @Override
+          public byte[] decode(Encoded value) {
+            return key.decode(value);
+          }
+
+          @Override
+          public byte[] digest(byte[] value) {
+            digests.incrementAndGet();
+            return key.digest(value);
+          }
+        });
+    start();
+    digests.set(0);
+    signal("1", "'a'");
+    assertThat(digests.get() > 0).isEqualTo(format == Format.NINTH);
+    assertThat(finish()).isEqualTo(1);
+  }
+
+  private static ValueCodec key() {
+    return AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+  }
+
+  private void encrypt(int format, ValueCodec codec) {
+    envelopes = Envelopes.of(codec);
+    cluster.nodes.reconfigure(config -> config.withEnvelopes(envelopes));
+    restartNodes(format);
+  }
+
+  private void assertWarned(boolean expected) {
+    assertThat(cluster.warningKinds())
+        .isEqualTo(expected ? List.of(RunWarning.UNHANDLED_MESSAGE) : List.of());
   }
 
   @ParameterizedTest

@@ -781,7 +781,10 @@ final class Commands {
   private byte[] sealSignal(Request.Command request, byte[] json) {
     return FormatFeature.ENCRYPTION.isIn(capabilities.format())
         ? RequestValues.seal(
-            value -> config.envelopes().sealMessage(request.requestId(), value),
+            value ->
+                FormatFeature.MESSAGE_HASHES.isIn(capabilities.format())
+                    ? config.envelopes().sealMessage(request.requestId(), value)
+                    : config.envelopes().seal(value),
             offload(request.workflowId(), json))
         : json;
   }

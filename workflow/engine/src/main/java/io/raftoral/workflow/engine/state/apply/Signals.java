@@ -130,6 +130,37 @@ public final class Signals {
         : Applied.RequestStatus.KNOWN;
   }
 
+  /**
+   * Like {@link #classifyDuplicate}, but older editions only warn about the differences that the
+   * redeliveries of released programs may have (decision 0014).
+   */
+  Applied.RequestStatus classifyMessage(
+      RunInfo info, String requestId, String name, byte[] value, RequestFingerprint fingerprint) {
+    Applied.RequestStatus status = classifyDuplicate(info, requestId, fingerprint);
+    if (status == Applied.RequestStatus.KNOWN || info.has(EditionFeature.STRICT_REDELIVERIES)) {
+      return status;
+    }
+    RequestState earlier = writer.request(info, requestId);
+    boolean mayBeRedelivery =
+        LineageReader.isBeforeReuse(earlier.run(), info)
+            ? !earlier.fingerprint().differsFrom(fingerprint)
+            : !earlier.fingerprint().summaryDiffersFrom(fingerprint)
+                && RequestFingerprint.summaryIgnores(value)
+                && !CompletionToken.isResponse(name);
+    if (!mayBeRedelivery) {
+      return status;
+    }
+    writer.warnings.add(
+        info.withoutLargeInput(),
+        RunWarning.UNHANDLED_MESSAGE,
+        "message "
+            + name
+            + " was dropped, although its value differs from that of the earlier request \""
+            + requestId
+            + "\"; unless it was a redelivery, send it again with its own ID");
+    return Applied.RequestStatus.KNOWN;
+  }
+
   /** Whether the target run has been replaced by a run that does not continue it. */
   private boolean isReplaced(RunInfo newest, long targetRun) {
     return targetRun != Command.ANY_RUN && !writer.isContinuationOf(newest, targetRun);
@@ -191,7 +222,7 @@ public final class Signals {
     } else if (CompletionToken.isResponse(s.name())
         ? isKnownRequest(info, s.requestId())
         : isRequestIdTaken(info, s.requestId(), fingerprint)) {
-      status = classifyDuplicate(info, s.requestId(), fingerprint);
+      status = classifyMessage(info, s.requestId(), s.name(), s.value(), fingerprint);
       if (status == Applied.RequestStatus.KNOWN && run != null) {
         warnIfOnlyKnownThroughReuse(info, s);
       }

@@ -134,7 +134,8 @@ final class Starts {
             new Applied.RequestHandled(
                 start.workflowId(),
                 command.requestId(),
-                signals.classifyDuplicate(newest, command.requestId(), fingerprint)));
+                signals.classifyMessage(
+                    newest, command.requestId(), command.signal(), command.value(), fingerprint)));
       } else {
         warnIfSignalDiffers(command, newest);
       }

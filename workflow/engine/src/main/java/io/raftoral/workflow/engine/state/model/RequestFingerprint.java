@@ -68,11 +68,20 @@ public record RequestFingerprint(int summary, MessageHash value) {
 
   /** Whether the requests certainly differ, judging by the parts that both fingerprints contain. */
   public boolean differsFrom(RequestFingerprint other) {
+    return summaryDiffersFrom(other) || value.differsFrom(other.value);
+  }
+
+  /** Like {@link #differsFrom}, but judges only by the summaries. */
+  public boolean summaryDiffersFrom(RequestFingerprint other) {
     boolean bothHaveValueHash = (summary & VALUE_MASK) != 0 && (other.summary & VALUE_MASK) != 0;
     return summary != UNKNOWN.summary
         && other.summary != UNKNOWN.summary
-        && (((summary ^ other.summary) & (bothHaveValueHash ? ~0 : ~VALUE_MASK)) != 0
-            || value.differsFrom(other.value));
+        && ((summary ^ other.summary) & (bothHaveValueHash ? ~0 : ~VALUE_MASK)) != 0;
+  }
+
+  /** Whether the summary ignores a value's content, because it is encrypted, offloaded or long. */
+  public static boolean summaryIgnores(byte[] value) {
+    return Envelopes.isSealed(value) || value.length > MAX_HASHED_BYTES;
   }
 
   /** Like {@link #differsFrom}, but also true if an array has another order, as a set's may. */
