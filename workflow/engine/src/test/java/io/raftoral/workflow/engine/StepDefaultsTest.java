@@ -359,7 +359,7 @@ class StepDefaultsTest {
   @CsvSource({
     "3, returns, CANCELLED, child-cancelled",
     "3, continues, CANCELLED, child-cancelled",
-    "3, shields, CANCELLED, ",
+    "3, shields, CANCELLED, child-cancelled",
     "3, states TERMINATE, TERMINATED, ",
     "2, returns, TERMINATED, code"
   })

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /** Starts and awaits child workflows for one incarnation of the parent run. */
@@ -66,6 +67,11 @@ final class Children {
    * awaited, in order. Only the branch that holds the turn changes a set.
    */
   private final Map<BranchPath, Set<String>> openByBranch = new ConcurrentHashMap<>();
+
+  /**
+   * The unawaited children of a cleanup, whose recorded policy does not show that it is a default.
+   */
+  private final Set<String> openInCleanup = new ConcurrentSkipListSet<>();
 
   Children(RunContext context) {
     this.context = context;
@@ -127,8 +133,32 @@ final class Children {
     }
     if (onClose.isCancelledWithParent()) {
       context.branch().sagas().addChild(id);
+      // A compensation has a warning of its own.
+      if (context.has(EditionFeature.UNAWAITED_CHILD_WARNINGS)
+          && outcome instanceof Outcome.ChildStarted started
+          && started.start().onParentClose() == ChildPolicy.REQUEST_CANCEL
+          && !context.branch().sagas().isPartOfCompensation()) {
+        openInCleanup.add(id);
+      }
     }
     return handleFor(id, type.resultType());
+  }
+
+  /** Warns if the run's end cancels a child of its cleanup, such as a refund. */
+  void warnOfUnfinishedCleanup() {
+    StateReader reader = context.services().reader();
+    for (String id : openInCleanup) {
+      // The child's start may still be in flight.
+      RunInfo child = reader.info(id);
+      if (child == null || reader.isOpen(id, child.run())) {
+        context.warn(
+            RunWarning.CHILD_CANCELLED,
+            "the end of this run cancelled the open child \""
+                + id
+                + "\" of its cleanup; await the child's result, or start it with ParentClosePolicy.ABANDON");
+        return;
+      }
+    }
   }
 
   private Set<String> openOf(BranchPath branch) {
@@ -385,6 +415,7 @@ final class Children {
           }
           throw cancelled;
         }
+        openInCleanup.remove(id);
         Set<String> open = openByBranch.get(context.branch().path());
         if (open != null) {
           open.remove(id);
@@ -420,6 +451,7 @@ final class Children {
     @Override
     public void cancel(String reason) {
       senderTo(id).cancel(reason);
+      openInCleanup.remove(id);
     }
 
     private boolean isCancelledWithParent() {

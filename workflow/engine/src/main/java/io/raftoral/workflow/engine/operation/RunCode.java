@@ -198,6 +198,9 @@ public final class RunCode implements RunProgram {
       if (!continues && info.origin().onParentClose().isCancelledWithParent()) {
         reportUnsettledSteps(branch, completes);
       }
+      if (!end.transfersChildren()) {
+        context.children().warnOfUnfinishedCleanup();
+      }
       Outcome.Ended storedEnd =
           logAndConvertEnd(
               !continues && !completes && timedOut.getAsBoolean()

@@ -315,7 +315,7 @@ public final class BranchSagas {
   }
 
   /** Like {@link #isCompensating}, but false for a handler that has only started meanwhile. */
-  boolean isPartOfCompensation() {
+  public boolean isPartOfCompensation() {
     return compensationDepth > 0 || compensation != null;
   }
 }
