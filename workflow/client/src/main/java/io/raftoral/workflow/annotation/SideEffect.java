@@ -64,9 +64,9 @@ public @interface SideEffect {
    * The retry policy. If neither the method nor its class states one, an at-least-once side effect
    * of edition 3 code makes 30 attempts, from one second up to ten minutes apart, and then
    * {@linkplain Retry#thenWait waits for an operator}. With a {@link #totalTimeout} it fails
-   * instead of waiting. In an update handler it fails after three attempts, unless it is part of a
-   * compensation. A {@code @Tool} method of the workflow class, and all other side effects, make a
-   * single attempt.
+   * instead of waiting. In an update handler it fails after three attempts, unless it is shielded
+   * or part of a compensation. A {@code @Tool} method of the workflow class, and all other side
+   * effects, make a single attempt.
    */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
 

@@ -141,6 +141,9 @@ public enum EditionFeature {
   /** Lint findings that older editions only warn about are errors, wherever they are certain. */
   CERTAIN_FINDINGS_ARE_ERRORS(3),
 
+  /** A step that may have taken effect unnoticed is reported even if nothing compensates it. */
+  UNACCOUNTED_STEP_WARNINGS(3),
+
   /** Any exception of an at-most-once step is verified, unless it is known to be definite. */
   VERIFIED_FAILURES(3),
 

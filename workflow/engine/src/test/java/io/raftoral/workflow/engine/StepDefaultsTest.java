@@ -134,6 +134,7 @@ class StepDefaultsTest {
       return switch (how) {
         case "directly" -> steps.byDefault();
         case "in a branch" -> Workflow.all(List.<Callable<String>>of(steps::byDefault)).getFirst();
+        case "in cleanup" -> Workflow.shielded(steps::byDefault);
         default ->
             Workflow.saga(
                 saga -> {
@@ -198,8 +199,13 @@ class StepDefaultsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"directly, 3, true", "in a branch, 3, true", "in a compensation, 6, false"})
-  void anUpdateFailsAfterThreeAttemptsUnlessItCompensates(String how, int calls, boolean isDone) {
+  @CsvSource({
+    "directly, 3, true",
+    "in a branch, 3, true",
+    "in a compensation, 6, false",
+    "in cleanup, 6, false"
+  })
+  void anUpdateFailsAfterThreeAttemptsUnlessItCleansUp(String how, int calls, boolean isDone) {
     RacingCluster cluster = call("wait");
     cluster.deployed.execute(
         new Request.Signal("w", "u", "change", DeployedCluster.json("'" + how + "'"), true));

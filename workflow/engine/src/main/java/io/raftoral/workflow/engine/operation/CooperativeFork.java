@@ -183,6 +183,10 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (thrown == null && branch.sagas().hasKeptSaga) {
       accountForKeptSaga();
     }
+    String lateStep = branch.sagas().lateStep;
+    if (lateStep != null && context.warnsOfUnaccountedSteps()) {
+      accountForLateStep(lateStep);
+    }
     ForkJoin.recordEnd(branch, thrown == null ? ForkJoin.DONE : context.toFailure(thrown));
     open.remove(index);
     itemAnswers.addAll(branch.scope().markerAnswers());
@@ -204,6 +208,19 @@ final class CooperativeFork<T extends @Nullable Object> {
           RunWarning.OUTCOME_UNKNOWN,
           "a branch lost a race after its saga had ended, so it kept that saga's steps; check whether they must be undone."
               + " Move the code that follows the saga into it");
+    }
+  }
+
+  private void accountForLateStep(String step) {
+    if (join == Outcome.Join.ALL || decidedBy == ForkJoin.NO_DECIDING_BRANCH) {
+      parent.sagas().lateStep = step;
+    } else {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "step "
+              + step
+              + " succeeded after its branch had lost a race, and no saga undoes it; check whether it must be undone."
+              + " Put a saga inside the branch, or set finishOnCancel = false if the step changes nothing");
     }
   }
 

@@ -272,7 +272,9 @@ final class EffectAttempt<T extends @Nullable Object> {
       branch.sagas().unsettledSteps().addCancelled(options.name());
     }
     if (done.result() instanceof Result.Value) {
-      branch.sagas().lastStep = options.name();
+      branch
+          .sagas()
+          .onStepSucceeded(options.name(), branch.journal().lastNotes().getOutlastedCancel());
     }
     context.counts().add(done.counts());
     handling = done.handling();

@@ -1,8 +1,10 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.Texts;
@@ -12,6 +14,7 @@ import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.UnsettledSteps;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Result;
@@ -37,6 +40,9 @@ final class EffectRetries<T extends @Nullable Object> {
 
   /** Whether the request of a failed attempt may still take effect. */
   private boolean isInDoubt;
+
+  /** Whether an attempt got no response, and the service has not rejected a later one. */
+  private boolean hasLostReply;
 
   EffectRetries(RunContext context, EffectOptions<T> options) {
     this.context = context;
@@ -66,6 +72,11 @@ final class EffectRetries<T extends @Nullable Object> {
           if (ended instanceof WorkflowCancelledException
               || scope.cancellation().isOwnCancelPending()) {
             scope.sagas().unsettledSteps().addCancelled(options.name());
+          } else if (hasLostReply
+              && ended instanceof SideEffectFailedException
+              && context.warnsOfUnaccountedSteps()) {
+            // The code may repeat the work in another way, such as with a fallback.
+            context.warn(RunWarning.OUTCOME_UNKNOWN, UnsettledSteps.describeFailed(options.name()));
           }
         }
       }
@@ -99,6 +110,13 @@ final class EffectRetries<T extends @Nullable Object> {
       if (!failure.isA(RetryLaterException.class.getName())) {
         attempt.markDoubtful();
       }
+    }
+    // At-most-once steps report their own doubts.
+    if (result instanceof Result.Failure failure && options.delivery() == Delivery.AT_LEAST_ONCE) {
+      FailureFacts facts = rules.factsOf(failure);
+      hasLostReply =
+          !facts.isRejection()
+              && (hasLostReply || facts.isLostReply() || facts.hasIoCause() && !facts.isDefinite());
     }
     if (isFailing) {
       context.branch().handlerFailures().throwIfPreempted();

@@ -13,9 +13,11 @@ import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.base.BulkCheckpoints;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
@@ -357,8 +359,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                 T result = steps.run(saga);
                 if (branch.sagas().unsettledSteps().hasOutlastedCancel()
                     && !branch.cancellation().hasObservedCancel()) {
-                  // Receives the cancellation that the saga's last step has deferred.
-                  sleep(Duration.ZERO);
+                  receiveDeferredCancel(branch);
                 }
                 if (incarnation.handlerGate().delaysSagaOf(branch)) {
                   await(() -> !incarnation.handlerGate().delaysSagaOf(branch));
@@ -372,6 +373,18 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     } catch (Exception failed) {
       inheritedKeys.dropOvertaken(branch);
       throw failed;
+    }
+  }
+
+  /** Receives the cancellation that a saga's last step has deferred. */
+  private void receiveDeferredCancel(Branch branch) {
+    try {
+      sleep(Duration.ZERO);
+    } catch (WorkflowCancelledException cancelled) {
+      if (warnsOfUnaccountedSteps()) {
+        branch.sagas().unsettledSteps().warnAboutLastStep(this::warn);
+      }
+      throw cancelled;
     }
   }
 
@@ -644,6 +657,10 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   @Override
   public int edition() {
     return info.rules().edition();
+  }
+
+  boolean warnsOfUnaccountedSteps() {
+    return EditionFeature.UNACCOUNTED_STEP_WARNINGS.isIn(codeEdition());
   }
 
   @Override

@@ -39,6 +39,12 @@ public final class BranchSagas {
    */
   public @Nullable String lastStep;
 
+  /**
+   * A side effect of this branch, or of one that it has joined, that has succeeded after a
+   * cancellation and outside any saga; or null.
+   */
+  public @Nullable String lateStep;
+
   /** Like {@link #lastStep}, at the end of the latest saga that has dropped its compensations. */
   public @Nullable String lastSagaStep;
 
@@ -92,7 +98,12 @@ public final class BranchSagas {
     sagaSteps = own;
     try {
       String saga = location();
-      T result = steps.run(code -> compensations.push(marked(code, saga, compensations.size())));
+      T result =
+          steps.run(
+              code -> {
+                compensations.push(marked(code, saga, compensations.size()));
+                own.addCompensation();
+              });
       checkNotCancelled(!compensations.isEmpty());
       own.warnAboutCancelledSteps(branch.incarnation()::warn);
       if (!compensations.isEmpty()) {
@@ -195,6 +206,16 @@ public final class BranchSagas {
   public void addChild(String id) {
     if (sagaSteps != null || host.info().origin().onParentClose().isCancelledWithParent()) {
       unsettledSteps().addChild(id);
+    }
+  }
+
+  /** Records a side effect that has succeeded, possibly after a cancellation. */
+  public void onStepSucceeded(String step, boolean isLate) {
+    lastStep = step;
+    if (sagaSteps != null) {
+      sagaSteps.addSucceeded(step, isLate);
+    } else if (isLate) {
+      lateStep = step;
     }
   }
 

@@ -318,11 +318,11 @@ public final class BranchScope {
   }
 
   /**
-   * Whether a step should give up soon, because the caller of an update waits for it. A
-   * compensation must not give up.
+   * Whether a step should give up soon, because the caller of an update waits for it. Compensations
+   * and other cleanup must not give up.
    */
   public boolean delaysUpdate() {
-    return answersUpdate && !sagas.isPartOfCompensation();
+    return answersUpdate && !cancellation.isShielded();
   }
 
   public void registerHandler(String name, Handler handler) {

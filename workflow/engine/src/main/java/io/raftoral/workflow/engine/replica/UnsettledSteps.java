@@ -6,6 +6,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -22,33 +23,75 @@ public final class UnsettledSteps {
 
   private volatile boolean outlastedCancel;
 
+  /** The saga's successful side effects, minus its compensations. */
+  private final AtomicInteger surplusSteps = new AtomicInteger();
+
+  private volatile boolean hasCompensations;
+
+  /** The last side effect that has succeeded after a cancellation, or null. */
+  private volatile @Nullable String lateStep;
+
   /** Adds a side effect whose attempt was cut short by a cancellation. */
   public void addInterrupted(String step, boolean finishesOnCancel) {
     cancelledSteps.add(step);
-    add(
-        step,
-        finishesOnCancel
-            ? "was cancelled before its outcome was recorded"
-            : "was interrupted by a cancellation",
-        finishesOnCancel ? "" : ". Set finishOnCancel to let its attempts finish");
+    warnings.add(
+        describe(
+            step,
+            finishesOnCancel
+                ? "was cancelled before its outcome was recorded"
+                : "was interrupted by a cancellation",
+            finishesOnCancel ? "" : ". Set finishOnCancel to let its attempts finish"));
   }
 
   /** Adds a side effect that has not succeeded, although one of its requests may have arrived. */
   public void addFailed(String step) {
-    add(
+    warnings.add(describeFailed(step));
+  }
+
+  /** Returns the warning about such a side effect. */
+  public static String describeFailed(String step) {
+    return describe(
         step,
         "failed without a definite response",
         ". Raise its timeout if that expired, and list definite rejections in notOn or notExecutedOn");
   }
 
-  private void add(String step, String cause, String remedy) {
-    warnings.add(
-        "step "
-            + step
-            + " "
-            + cause
-            + ", so it may still take effect, even after a compensation; check the outcome with its service"
-            + remedy);
+  private static String describe(String step, String cause, String remedy) {
+    return "step "
+        + step
+        + " "
+        + cause
+        + ", so it may still take effect, even after a compensation; check the outcome with its service"
+        + remedy;
+  }
+
+  /** Counts a side effect that has succeeded, possibly after a cancellation. */
+  public void addSucceeded(String step, boolean isLate) {
+    surplusSteps.incrementAndGet();
+    if (isLate) {
+      lateStep = step;
+    }
+  }
+
+  void addCompensation() {
+    surplusSteps.decrementAndGet();
+    hasCompensations = true;
+  }
+
+  /**
+   * Called if a cancellation undoes a saga whose body has returned. Code often gives its last step
+   * no compensation, because nothing else can fail after it.
+   */
+  public void warnAboutLastStep(BiConsumer<String, String> warn) {
+    String step = lateStep;
+    if (step != null && hasCompensations && surplusSteps.get() > 0) {
+      warn.accept(
+          RunWarning.OUTCOME_UNKNOWN,
+          "step "
+              + step
+              + " succeeded after a cancellation, and its saga then compensated with fewer compensations than steps;"
+              + " check that the step was undone. Give it a compensation, or put the whole saga in Workflow.shielded");
+    }
   }
 
   public void addChild(String id) {
