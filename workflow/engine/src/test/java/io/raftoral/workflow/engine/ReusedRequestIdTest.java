@@ -157,14 +157,15 @@ class ReusedRequestIdTest {
     boolean warns = fate == Fate.DELIVERED && (encrypted || first.length() > 65_536);
     assertThat(signal("1", second)).isEqualTo(fate != Fate.DELIVERED || warns);
     assertWarned(warns);
-    assertThat(sendToNextRun(second)).isEqualTo(fate == Fate.REFUSED ? Fate.DROPPED : fate);
-    assertWarned(fate == Fate.REFUSED);
+    assertThat(sendToNextRun(second))
+        .isEqualTo(fate == Fate.REFUSED || warns ? Fate.DROPPED : fate);
+    assertWarned(fate == Fate.REFUSED || warns);
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aDifferentValueIsRefusedDirectlyAfterAnIdReuse(boolean encrypted) {
-    open(Format.NEWEST, 2);
+  @CsvSource({"true, 3", "false, 3", "false, 2"})
+  void aDifferentValueIsRefusedDirectlyAfterAnIdReuse(boolean encrypted, int edition) {
+    open(Format.NEWEST, edition);
     if (encrypted) {
       encrypt(Format.NEWEST, key());
     }

@@ -99,8 +99,11 @@ public final class Signals {
   /**
    * Like {@link #isKnownRequest}, but a run that reuses a workflow ID may give an old request ID to
    * a different request, which cannot be a redelivery.
+   *
+   * @param ignoresContent whether only the summaries are compared
    */
-  private boolean isRequestIdTaken(RunInfo info, String requestId, RequestFingerprint fingerprint) {
+  private boolean isRequestIdTaken(
+      RunInfo info, String requestId, RequestFingerprint fingerprint, boolean ignoresContent) {
     RequestState earlier = writer.request(info, requestId);
     if (!LineageReader.isBeforeReuse(earlier.run(), info)) {
       return earlier.known();
@@ -108,7 +111,11 @@ public final class Signals {
     // Before format 8, this run holds the record itself, so the ID is always taken.
     for (long run : Lineage.requestWindow(info)) {
       RecordCodec.RequestRecord stored = writer.request(info.slot(), run, requestId);
-      if (stored != null && (run == info.run() || !stored.fingerprint().differsFrom(fingerprint))) {
+      if (stored != null
+          && (run == info.run()
+              || !(ignoresContent
+                  ? stored.fingerprint().summaryDiffersFrom(fingerprint)
+                  : stored.fingerprint().differsFrom(fingerprint)))) {
         return true;
       }
     }
@@ -142,11 +149,10 @@ public final class Signals {
     }
     RequestState earlier = writer.request(info, requestId);
     boolean mayBeRedelivery =
-        LineageReader.isBeforeReuse(earlier.run(), info)
-            ? !earlier.fingerprint().differsFrom(fingerprint)
-            : !earlier.fingerprint().summaryDiffersFrom(fingerprint)
-                && RequestFingerprint.summaryIgnores(value)
-                && !CompletionToken.isResponse(name);
+        ignoresContent(info, name, value)
+            ? !earlier.fingerprint().summaryDiffersFrom(fingerprint)
+            : LineageReader.isBeforeReuse(earlier.run(), info)
+                && !earlier.fingerprint().differsFrom(fingerprint);
     if (!mayBeRedelivery) {
       return status;
     }
@@ -159,6 +165,13 @@ public final class Signals {
             + requestId
             + "\"; unless it was a redelivery, send it again with its own ID");
     return Applied.RequestStatus.KNOWN;
+  }
+
+  /** Older editions promise not to compare encrypted values, or the content of long ones. */
+  private static boolean ignoresContent(RunInfo info, String name, byte[] value) {
+    return !info.has(EditionFeature.STRICT_REDELIVERIES)
+        && RequestFingerprint.summaryIgnores(value)
+        && !CompletionToken.isResponse(name);
   }
 
   /** Whether the target run has been replaced by a run that does not continue it. */
@@ -221,7 +234,8 @@ public final class Signals {
       status = Applied.RequestStatus.NO_RUN;
     } else if (CompletionToken.isResponse(s.name())
         ? isKnownRequest(info, s.requestId())
-        : isRequestIdTaken(info, s.requestId(), fingerprint)) {
+        : isRequestIdTaken(
+            info, s.requestId(), fingerprint, ignoresContent(info, s.name(), s.value()))) {
       status = classifyMessage(info, s.requestId(), s.name(), s.value(), fingerprint);
       if (status == Applied.RequestStatus.KNOWN && run != null) {
         warnIfOnlyKnownThroughReuse(info, s);
@@ -407,7 +421,7 @@ public final class Signals {
     Applied.RequestStatus status;
     if (info == null) {
       status = Applied.RequestStatus.NO_RUN;
-    } else if (isRequestIdTaken(info, c.requestId(), fingerprint)) {
+    } else if (isRequestIdTaken(info, c.requestId(), fingerprint, false)) {
       // The first attempt may have ended the run. Its retry must then report success, not that the
       // run has ended.
       status = classifyDuplicate(info, c.requestId(), fingerprint);
