@@ -261,10 +261,12 @@ final class EffectAttempt<T extends @Nullable Object> {
     branch.journal().blocker().blockIfPostponed();
     mayHaveRunEarlier = branch.effects().wasInFlight(position);
     BranchTurn turn = branch.turn();
-    if (branch.journal().lastNotes().getOutlastedCancel()
-        || turn != null
-            && turn.wasCancelledWhileDeferred()
-            && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
+    boolean outlastedCancel =
+        branch.journal().lastNotes().getOutlastedCancel()
+            || turn != null
+                && turn.wasCancelledWhileDeferred()
+                && context.has(RunFeature.LATE_LOSERS_COMPENSATE);
+    if (outlastedCancel) {
       branch.sagas().unsettledSteps().addCancelled(options.name());
       branch.sagas().unsettledSteps().markOutlastedCancel();
     } else if (done.result() instanceof Result.Value
@@ -272,9 +274,7 @@ final class EffectAttempt<T extends @Nullable Object> {
       branch.sagas().unsettledSteps().addCancelled(options.name());
     }
     if (done.result() instanceof Result.Value) {
-      branch
-          .sagas()
-          .onStepSucceeded(options.name(), branch.journal().lastNotes().getOutlastedCancel());
+      branch.sagas().onStepSucceeded(options.name(), outlastedCancel);
     }
     context.counts().add(done.counts());
     handling = done.handling();

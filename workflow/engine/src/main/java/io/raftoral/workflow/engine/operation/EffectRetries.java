@@ -7,6 +7,7 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.LibraryStep;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchSagas;
@@ -111,8 +112,10 @@ final class EffectRetries<T extends @Nullable Object> {
         attempt.markDoubtful();
       }
     }
-    // At-most-once steps report their own doubts.
-    if (result instanceof Result.Failure failure && options.delivery() == Delivery.AT_LEAST_ONCE) {
+    // At-most-once steps report their own doubts, and a library handles its steps' failures.
+    if (result instanceof Result.Failure failure
+        && options.delivery() == Delivery.AT_LEAST_ONCE
+        && !(options.body() instanceof LibraryStep)) {
       FailureFacts facts = rules.factsOf(failure);
       hasLostReply =
           !facts.isRejection()
