@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Format;
 import java.net.SocketTimeoutException;
+import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -19,10 +20,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The node tells the client whether a failed attempt has timed out, and so may have succeeded. */
 class TimeoutFactTest {
-  private static final Exception NAMED_IN_MESSAGE =
-      new IllegalStateException("failed: ReadTimeoutException");
-
   private final OutageCluster cluster = new OutageCluster();
+
+  private static Exception namedInMessage() {
+    return new IllegalStateException("failed: ReadTimeoutException");
+  }
 
   static Stream<Arguments> failures() {
     Exception suppressing = new IllegalStateException("closed");
@@ -31,7 +33,7 @@ class TimeoutFactTest {
         Arguments.of(new SocketTimeoutException("read"), true),
         Arguments.of(new IllegalStateException("call", new TimeoutException()), true),
         Arguments.of(suppressing, true),
-        Arguments.of(NAMED_IN_MESSAGE, true),
+        Arguments.of(namedInMessage(), true),
         Arguments.of(new IllegalStateException("declined"), false));
   }
 
@@ -56,7 +58,8 @@ class TimeoutFactTest {
     nodes.elect(1);
     nodes.settle();
     cluster.racing.start();
-    return ((HistoryFacts) cluster.client.historyDetails("w", "", 10)).restartFacts().get("1");
+    return Objects.requireNonNull(
+        ((HistoryFacts) cluster.client.historyDetails("w", "", 10)).restartFacts().get("1"));
   }
 
   @ParameterizedTest
@@ -73,6 +76,6 @@ class TimeoutFactTest {
   @Test
   void anEncryptedMessageIsLeftToTheClient() {
     var codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
-    assertThat(factsAfter(NAMED_IN_MESSAGE, Envelopes.of(codec)).hasTimedOut()).isFalse();
+    assertThat(factsAfter(namedInMessage(), Envelopes.of(codec)).hasTimedOut()).isFalse();
   }
 }
