@@ -201,7 +201,7 @@ final class SimulatedRequester implements Requester {
     }
   }
 
-  /** Ends a wait at its deadline. A test may go on to act as the operator for whom a step waits. */
+  /** Ends a wait at its deadline. The test can then retry or fail a waiting step. */
   private Answer timedOut(Request.Wait wait) {
     OperatorWaits waits = cluster.session().operatorWaits();
     OperatorWaits.Wait step =
