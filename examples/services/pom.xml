@@ -12,7 +12,7 @@
   <artifactId>raftoral-services</artifactId>
   <packaging>pom</packaging>
   <name>Raftoral :: services</name>
-  <description>Builds and tests standalone example projects against the packaged artifacts.</description>
+  <description>Builds and tests the standalone example projects, and the compatibility checks, against the packaged artifacts.</description>
 
   <properties>
     <!-- This module has no code, and its dependencies are checked in their own modules. -->
@@ -45,7 +45,7 @@
         <configuration>
           <projectsDirectory>${services.directory}</projectsDirectory>
           <cloneProjectsTo>${project.build.directory}/projects</cloneProjectsTo>
-          <pomIncludes><pomInclude>*/pom.xml</pomInclude></pomIncludes>
+          <pomIncludes><pomInclude>*/pom.xml</pomInclude><pomInclude>checks/*/pom.xml</pomInclude></pomIncludes>
           <!-- A separate repository, so that previously installed artifacts cannot replace this build's. -->
           <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
           <properties>

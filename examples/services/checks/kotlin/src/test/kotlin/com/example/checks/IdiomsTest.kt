@@ -1,4 +1,4 @@
-package com.example.shop
+package com.example.checks
 
 import io.raftoral.simulation.junit.VirtualCluster
 import io.raftoral.workflow.ConfigurationException

@@ -1,4 +1,4 @@
-package com.example.shop
+package com.example.checks
 
 import io.raftoral.simulation.junit.SimulatedCluster
 import io.raftoral.workflow.ConfigurationException
@@ -16,6 +16,12 @@ import org.junit.jupiter.api.Test
 @JvmInline value class Sku(val code: String)
 
 data class Line(val sku: Sku, val isGift: Boolean, val size: Pair<Int, Int>, val tags: Set<String> = emptySet())
+
+sealed interface Outcome {
+  data class Paid(val receipt: String) : Outcome
+
+  data object Expired : Outcome
+}
 
 class Basket(val line: Line, val outcome: Outcome) {
   val prices = mutableListOf(1)

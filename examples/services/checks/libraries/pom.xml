@@ -12,7 +12,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <version.raftoral>0.9.0-SNAPSHOT</version.raftoral>
-    <raftoral.root>${project.basedir}/../../..</raftoral.root>
+    <raftoral.root>${project.basedir}/../../../..</raftoral.root>
     <version.micrometer>1.17.2</version.micrometer>
     <version.protobuf>3.25.9</version.protobuf>
     <!-- Selects the test in the package hosts. -->
