@@ -22,7 +22,7 @@ import java.nio.file.Path;
  * A node process of {@link OutageDrillIT}. The drill puts the manual's classes on its class path.
  */
 final class DrillShop {
-  private static final String MANUAL = "io.raftoral.examples.manual.";
+  private static final String EXAMPLE = "io.raftoral.examples.fulfilment.";
   private static final HttpClient HTTP =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
@@ -36,7 +36,7 @@ final class DrillShop {
    * carrier.
    */
   public static void main(String[] arguments) throws IOException, ClassNotFoundException {
-    Class<?> services = Class.forName(MANUAL + "Fulfilment$Shop");
+    Class<?> services = Class.forName(EXAMPLE + "Fulfilment$Shop");
     Object shop =
         Proxy.newProxyInstance(
             services.getClassLoader(),
@@ -68,8 +68,8 @@ final class DrillShop {
             .dataDir(Path.of(arguments[3]))
             .owners(Owners.EVERY_NODE)
             .console("127.0.0.1:" + arguments[4])
-            .register(Class.forName(MANUAL + "Fulfilment"), shop)
-            .register(Class.forName(MANUAL + "Shipment"), shop)
+            .register(Class.forName(EXAMPLE + "Fulfilment"), shop)
+            .register(Class.forName(EXAMPLE + "Shipment"), shop)
             .start();
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new RaftoralMetrics(node).bindTo(registry);

@@ -50,8 +50,14 @@ class OutageDrillIT {
   private static final int ORDERS = 1_000;
   private static final long ORDER_INTERVAL_MS = 80;
   private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
-  private static final Path MANUAL =
-      ROOT.resolve("examples/src/test/java/io/raftoral/examples/manual");
+  private static final Path EXAMPLE =
+      ROOT.resolve("examples/src/main/java/io/raftoral/examples/fulfilment");
+
+  /** The default retry policy, with a shorter backoff. */
+  private static final String SHORT_RETRIES =
+      "retry = @io.raftoral.workflow.annotation.Retry(attempts = 30, backoff = \"200ms\","
+          + " maxBackoff = \"1s\", thenWait = true)";
+
   private static final RunFilter OPEN = RunFilter.ALL.withStatus(RunStatus.RUNNING);
 
   private record Node(String name, String address, int console, int metrics) {}
@@ -242,11 +248,11 @@ class OutageDrillIT {
 
   private void startServices() throws IOException {
     for (String name : List.of("Fulfilment.java", "Shipment.java")) {
+      String source = Files.readString(EXAMPLE.resolve(name));
+      assertThat(source).containsOnlyOnce("(timeout = ").doesNotContain("@Retry");
       Files.writeString(
           directory.resolve(name),
-          Files.readString(MANUAL.resolve(name))
-              .replaceAll(",\\s*(maxB|b)ackoff = \"\\w+\"", "")
-              .replace("@Retry(", "@Retry(backoff = \"200ms\", maxBackoff = \"1s\", "));
+          source.replace("(timeout = ", "(" + SHORT_RETRIES + ", timeout = "));
     }
     assertThat(
             ToolProvider.findFirst("javac")
@@ -263,7 +269,7 @@ class OutageDrillIT {
         .isZero();
     String timeoutSeconds =
         Pattern.compile("timeout = \"(\\d+)s\"")
-            .matcher(Files.readString(MANUAL.resolve("Fulfilment.java")))
+            .matcher(Files.readString(EXAMPLE.resolve("Fulfilment.java")))
             .results()
             .findFirst()
             .orElseThrow()

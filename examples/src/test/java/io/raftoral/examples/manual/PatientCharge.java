@@ -2,6 +2,7 @@ package io.raftoral.examples.manual;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftoral.examples.fulfilment.Fulfilment;
 import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;

@@ -1,6 +1,8 @@
 package io.raftoral.examples.manual;
 
-import io.raftoral.examples.manual.Fulfilment.Shop;
+import io.raftoral.examples.fulfilment.Fulfilment;
+import io.raftoral.examples.fulfilment.Fulfilment.Shop;
+import io.raftoral.examples.fulfilment.Shipment;
 import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;

@@ -1,6 +1,7 @@
 package io.raftoral.examples.manual;
 
-import io.raftoral.examples.manual.Fulfilment.Order;
+import io.raftoral.examples.fulfilment.Fulfilment;
+import io.raftoral.examples.fulfilment.Fulfilment.Order;
 import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.examples.samples.Cleanup;
 import io.raftoral.workflow.ChildWorkflow;

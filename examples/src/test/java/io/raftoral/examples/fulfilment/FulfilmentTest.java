@@ -1,22 +1,29 @@
-package io.raftoral.examples.manual;
+package io.raftoral.examples.fulfilment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftoral.examples.manual.Fulfilment.Order;
-import io.raftoral.examples.manual.WorkflowsPage.Reminders;
+import io.raftoral.examples.fulfilment.Fulfilment.Order;
 import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.simulation.junit.Disaster;
 import io.raftoral.simulation.junit.EffectMoment;
+import io.raftoral.simulation.junit.FaultPlan;
 import io.raftoral.simulation.junit.SimulatedCall;
 import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.simulation.junit.SimulatedRun;
+import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowFailedException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,7 +65,8 @@ class FulfilmentTest {
   void refundsIfTheChildFails() {
     var run = cluster.start(Fulfilment::run, "order-42", new Order("42", 1999, "visa", ""));
     assertThatThrownBy(run::result).isInstanceOf(WorkflowFailedException.class);
-    assertThat(run.query(Fulfilment::paid)).isTrue();
+    assertThat(shop.refunded).isTrue();
+    assertThat(run.query(Fulfilment::paid)).isFalse();
     assertThat(shop.balance()).isZero();
   }
 
@@ -78,6 +86,16 @@ class FulfilmentTest {
     assertThat(parcel).isEqualTo("parcel to office");
   }
 
+  @Test
+  void aPaidOrderCannotBeRedirected() {
+    shop.latency = Duration.ofSeconds(4);
+    var run = cluster.start(Fulfilment::run, "order-42", order);
+    cluster.advance(Duration.ofSeconds(6));
+    assertThatThrownBy(() -> run.update(Fulfilment::redirect, "office"))
+        .hasMessageContaining("too late");
+    assertThat(run.result()).isEqualTo("parcel to home");
+  }
+
   @ParameterizedTest
   @EnumSource(EffectMoment.class)
   void chargesOnceDespiteACrashAroundTheCharge(EffectMoment moment) {
@@ -95,8 +113,15 @@ class FulfilmentTest {
   }
 
   @Test
-  void survivesAPowerFailureAtEveryStep() {
-    cluster.everyStepOf(Fulfilment::run, "order-42", order).survives(Disaster.COLD_RESTART);
+  void chargesAndShipsOnceDespiteAPowerFailureAtEveryStep() {
+    cluster
+        .everyStepOf(Fulfilment::run, "order-42", order)
+        .withCheck(
+            run -> {
+              assertThat(shop.balance()).isEqualTo(1999);
+              assertThat(shop.parcels.values()).containsExactly("home");
+            })
+        .survives(Disaster.COLD_RESTART);
   }
 
   @Test
@@ -123,51 +148,112 @@ class FulfilmentTest {
             run -> {
               boolean completed = run.summary().status() == RunStatus.COMPLETED;
               assertThat(shop.balance()).isEqualTo(completed ? 1999 : 0);
-              assertThat(shop.shipped).isEqualTo(completed);
+              assertThat(shop.parcels).hasSize(completed ? 1 : 0);
             })
         .survivesCancellation();
   }
 
-  @Test
-  void theReminderLoopKeepsItsCountAndCadenceAcrossRuns() {
-    cluster.deploy(Reminders.class);
-    Instant now =
-        cluster.start(Fulfilment::run, "order-42", order).describe().summary().startedAt();
-    var run = cluster.start(Reminders::run, "reminders", 98, now);
-    cluster.advance(Duration.ofDays(22));
-    run.signal(Reminders::stop);
-    assertThat(run.result()).isEqualTo(102);
+  @Property(tries = 15, seed = "1", shrinking = ShrinkingMode.FULL)
+  void anOrderIsPaidAndShippedOnceOrNotAtAll(
+      @ForAll FaultPlan faults, @ForAll @IntRange(max = 10) int cancelAfterSeconds) {
+    FakeShop shop = new FakeShop();
+    shop.latency = Duration.ofMillis(1_500);
+    VirtualCluster.of(3)
+        .register(Fulfilment.class, shop)
+        .register(Shipment.class, shop)
+        .faults(faults)
+        .run(
+            cluster -> {
+              var run =
+                  cluster.start(
+                      Fulfilment::run, "order-42", new Order("42", 1999, "expired", "home"));
+              run.update(Fulfilment::redirect, "office");
+              run.signal(Fulfilment::useCard, "visa");
+              cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
+              boolean completed = completesDespiteCancellation(run);
+
+              assertThat(shop.balance()).isEqualTo(completed ? 1999 : 0);
+              assertThat(List.copyOf(shop.parcels.values()))
+                  .isEqualTo(completed ? List.of("office") : List.of());
+              assertThat(run.query(Fulfilment::paid)).isEqualTo(completed);
+            });
   }
 
-  /** Serves one order, and deduplicates charges by their key. */
+  private static boolean completesDespiteCancellation(SimulatedRun<?> run) {
+    try {
+      run.cancel("changed my mind");
+    } catch (RefusedException tooLate) {
+      assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+    }
+    try {
+      run.result();
+      return true;
+    } catch (WorkflowFailedException ended) {
+      assertThat(ended.status()).isEqualTo(RunStatus.CANCELLED);
+      return false;
+    }
+  }
+
+  /** Serves order 42. It executes each key once, and rejects a step after its compensation. */
   static final class FakeShop implements Fulfilment.Shop {
-    private final Map<String, Integer> charges = new HashMap<>();
-    boolean shipped;
+    final Map<String, Integer> charges = new HashMap<>();
+    final Map<String, String> parcels = new HashMap<>();
     Duration latency = Duration.ZERO;
     boolean losesReplies;
+    private boolean refunded;
+    private boolean recalled;
 
     @Override
     public void charge(String orderId, int cents, String card, String key) {
-      if (card.equals("expired")) throw new CardDeclinedException("the card has expired");
       SimulatedCall call = SimulatedCall.taking(latency);
-      (losesReplies ? call.withLostReply() : call).run(() -> charges.putIfAbsent(key, cents));
+      request(
+          losesReplies ? call.withLostReply() : call,
+          orderId,
+          () -> {
+            if (card.equals("expired")) throw new CardDeclinedException("the card has expired");
+            if (refunded) throw new CardDeclinedException("the order was refunded");
+            charges.putIfAbsent(key, cents);
+          });
     }
 
     @Override
     public void refundIfCharged(String orderId) {
-      charges.clear();
+      request(
+          SimulatedCall.taking(Duration.ZERO),
+          orderId,
+          () -> {
+            charges.clear();
+            refunded = true;
+          });
     }
 
     @Override
     public String ship(String orderId, String address, String key) {
-      if (address.isEmpty()) throw new IllegalArgumentException("no address");
-      SimulatedCall.taking(latency).run(() -> shipped = true);
+      request(
+          SimulatedCall.taking(latency),
+          orderId,
+          () -> {
+            if (address.isEmpty()) throw new IllegalArgumentException("no address");
+            if (recalled) throw new IllegalArgumentException("the order was recalled");
+            parcels.putIfAbsent(key, address);
+          });
       return "parcel to " + address;
     }
 
     @Override
     public void recallIfShipped(String orderId) {
-      shipped = false;
+      request(
+          SimulatedCall.taking(Duration.ZERO),
+          orderId,
+          () -> {
+            parcels.clear();
+            recalled = true;
+          });
+    }
+
+    private static void request(SimulatedCall call, String orderId, Runnable work) {
+      assertThat(orderId).isEqualTo("42");
+      call.run(work);
     }
 
     int balance() {
@@ -176,7 +262,9 @@ class FulfilmentTest {
 
     void clear() {
       charges.clear();
-      shipped = false;
+      parcels.clear();
+      refunded = false;
+      recalled = false;
     }
   }
 }

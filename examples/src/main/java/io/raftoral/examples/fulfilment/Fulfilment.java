@@ -1,4 +1,4 @@
-package io.raftoral.examples.manual;
+package io.raftoral.examples.fulfilment;
 
 import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.workflow.Workflow;
@@ -11,7 +11,10 @@ import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 
-/** The running example of docs/workflows.md. */
+/**
+ * Charges a card, waits three days for another card if it is declined, and ships the order in a
+ * child workflow. A failure or a cancellation undoes both. docs/workflows.md explains the class.
+ */
 @DistributedWorkflow(edition = 3)
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Fulfilment {
@@ -31,7 +34,11 @@ public class Fulfilment {
     address = order.address();
     return Workflow.saga(
         saga -> {
-          saga.compensateWith(() -> refund(order.id()));
+          saga.compensateWith(
+              () -> {
+                refund(order.id());
+                paid = false;
+              });
           pay(order);
           paid = true;
           saga.compensateWith(() -> recall(order.id()));
@@ -88,7 +95,10 @@ public class Fulfilment {
     return paid;
   }
 
-  /** The external services. */
+  /**
+   * The external services. They execute each key once. A request that timed out can arrive after
+   * its compensation, so they must also reject an order that was refunded or recalled.
+   */
   public interface Shop {
     void charge(String orderId, int cents, String card, String key);
 

@@ -1,6 +1,6 @@
-package io.raftoral.examples.manual;
+package io.raftoral.examples.fulfilment;
 
-import io.raftoral.examples.manual.Fulfilment.Shop;
+import io.raftoral.examples.fulfilment.Fulfilment.Shop;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
