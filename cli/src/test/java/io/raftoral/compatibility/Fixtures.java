@@ -38,10 +38,7 @@ final class Fixtures {
         Jvm.run(
             directory,
             Jvm.command(Jvm.classPath(release), testClasses, CommandSynopses.class.getName()));
-    // The guarantee also covers bench and simulate, whose options are checked in review.
-    Files.write(
-        release.fixture("commands.txt"),
-        synopses.lines().filter(line -> !line.matches("raftoral (bench|simulate).*")).toList());
+    Files.write(release.fixture("commands.txt"), synopses.lines().toList());
     String meters =
         Jvm.run(
             directory, Jvm.command(Jvm.classPath(release), testClasses, Meters.class.getName()));
