@@ -11,18 +11,24 @@ import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.DeclaredOptions;
 import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Instruction;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.classfile.instruction.ConstantInstruction;
 import java.lang.classfile.instruction.ExceptionCatch;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
 import java.lang.classfile.instruction.TypeCheckInstruction;
 import java.lang.constant.ClassDesc;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -35,7 +41,7 @@ import java.util.stream.Stream;
 final class CatchRules {
   static final String TIMEOUT = "java/util/concurrent/TimeoutException";
   private static final String CANCELLED = "io/raftoral/workflow/WorkflowCancelledException";
-  private static final String EFFECT_FAILED = "io/raftoral/workflow/SideEffectFailedException";
+  static final String EFFECT_FAILED = "io/raftoral/workflow/SideEffectFailedException";
   static final String UNCHECKED_IO = "java/io/UncheckedIOException";
 
   /** The exceptions that the engine or the JVM may throw anywhere. */
@@ -140,7 +146,7 @@ final class CatchRules {
                                 "catch (UncheckedIOException) misses the failures of "
                                     + step.name(),
                                 "that class is not rebuilt from the journal; catch SideEffectFailedException and test isA(UncheckedIOException.class)",
-                                !rules.onlyEffects(caught).isEmpty())))
+                                !rules.onlyEffects(caught, UNCHECKED_IO).isEmpty())))
         .toList();
   }
 
@@ -158,12 +164,46 @@ final class CatchRules {
   /** Finds a catch block that runs only after an operator has given up on a waiting step. */
   private void checkRetried(ExceptionCatch caught) {
     String exception = type(caught);
-    if (!isSpecific(exception) || onlyWrapsChecked(caught)) {
-      return;
+    if (exception.equals(EFFECT_FAILED)) {
+      testedWrappedExceptions(caught)
+          .filter(each -> isSpecific(each) || each.equals(UNCHECKED_IO))
+          .filter(each -> !onlyEffects(caught, each).isEmpty())
+          .forEach(each -> reportIfWaiting(caught, each, "isA(%s.class) is not reached"));
+    } else if (isSpecific(exception) && !onlyWrapsChecked(caught)) {
+      reportIfWaiting(caught, exception, "catch (%s) is not reached");
     }
+  }
+
+  /** Returns each {@code X} of {@code e.isA(X.class)} or {@code e.is(X.class)} that is wrapped. */
+  private Stream<String> testedWrappedExceptions(ExceptionCatch caught) {
+    List<Instruction> block =
+        flow.block(caught).stream()
+            .mapToObj(flow.code::get)
+            .flatMap(each -> each instanceof Instruction it ? Stream.of(it) : Stream.empty())
+            .toList();
+    Set<String> tested = new LinkedHashSet<>();
+    if (block.isEmpty() || !(block.getFirst() instanceof StoreInstruction variable)) {
+      return Stream.empty();
+    }
+    for (int i = 1; i + 2 < block.size(); i++) {
+      if (block.get(i) instanceof StoreInstruction store && store.slot() == variable.slot()) {
+        break;
+      }
+      if (block.get(i) instanceof LoadInstruction load
+          && load.slot() == variable.slot()
+          && block.get(i + 2) instanceof InvokeInstruction call
+          && call.owner().name().equalsString(EFFECT_FAILED)
+          && call.name().stringValue().matches("isA?")) {
+        wrappedException(block.get(i + 1)).ifPresent(tested::add);
+      }
+    }
+    return tested.stream();
+  }
+
+  private void reportIfWaiting(ExceptionCatch caught, String exception, String subject) {
     boolean isInUpdate =
         steps(tryBlock(caught)).filter(each -> each.effect() != null).allMatch(Step::isInUpdate);
-    List<Declared> effects = onlyEffects(caught);
+    List<Declared> effects = onlyEffects(caught, type(caught));
     if (effects.isEmpty()
         || !effects.stream().allMatch(each -> waitsAfter(each, exception, isInUpdate))) {
       return;
@@ -178,7 +218,7 @@ final class CatchRules {
         new Violation(
             Rule.WAIT,
             lineOf(caught),
-            "catch (" + simple + ") is not reached after a failure of " + names,
+            subject.replace("%s", simple) + " after a failure of " + names,
             "the step retries that exception, and then waits for an operator; "
                 + (exception.equals(TIMEOUT)
                     ? "set a totalTimeout, or a retry policy without thenWait"
@@ -202,8 +242,8 @@ final class CatchRules {
         && steps(block::get).findAny().isEmpty();
   }
 
-  private List<Declared> onlyEffects(ExceptionCatch caught) {
-    return ExceptionSources.onlyEffects(trace, method, tryBlock(caught), type(caught));
+  private List<Declared> onlyEffects(ExceptionCatch caught, String exception) {
+    return ExceptionSources.onlyEffects(trace, method, tryBlock(caught), exception);
   }
 
   /** A return statement splits a try block into several ranges. */
@@ -289,7 +329,8 @@ final class CatchRules {
     if (steps.stream().anyMatch(each -> each.failure() == Failure.WRAPPED)
         || !flow.clauses(caught)
             .allMatch(each -> index.isSubtype(type(each), "io/raftoral/workflow/RaftoralException"))
-        || flow.block(caught).stream().anyMatch(this::namesWrappedException)) {
+        || flow.block(caught).stream()
+            .anyMatch(at -> wrappedException(flow.code.get(at)).isPresent())) {
       return;
     }
     steps.stream()
@@ -305,12 +346,13 @@ final class CatchRules {
                         "an annotated side effect throws its original exception; catch that type, or catch Exception and test Workflow.isStepFailure(e)")));
   }
 
-  /** Whether an element is the class literal of an exception that cannot be rebuilt. */
-  private boolean namesWrappedException(int element) {
-    return flow.code.get(element) instanceof ConstantInstruction constant
-        && constant.constantValue() instanceof ClassDesc type
-        && (Catches.lostField(index, ClassIndex.internal(type)) != null
-            || isWrappedJdkException(ClassIndex.internal(type)));
+  /** Returns the class of an element that is the literal of an exception that cannot be rebuilt. */
+  private Optional<String> wrappedException(CodeElement element) {
+    return element instanceof ConstantInstruction constant
+            && constant.constantValue() instanceof ClassDesc type
+        ? Optional.of(ClassIndex.internal(type))
+            .filter(name -> Catches.lostField(index, name) != null || isWrappedJdkException(name))
+        : Optional.empty();
   }
 
   private static boolean isWrappedJdkException(String name) {

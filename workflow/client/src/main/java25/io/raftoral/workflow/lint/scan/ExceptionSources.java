@@ -137,9 +137,11 @@ final class ExceptionSources {
 
   /** Whether a class of the JDK or of the API may throw the exception without declaring it. */
   private boolean mayThrowUndeclared(String owner) {
-    return exception.equals(CatchRules.UNCHECKED_IO)
-        ? owner.matches("java/n?io/.*")
-        : ClassIndex.isPlatform(exception) && isUnchecked();
+    return switch (exception) {
+      case CatchRules.UNCHECKED_IO -> owner.matches("java/n?io/.*");
+      case CatchRules.EFFECT_FAILED -> owner.startsWith(API);
+      default -> ClassIndex.isPlatform(exception) && isUnchecked();
+    };
   }
 
   /** The functions are known if the lambdas are written in the call, or in its list of branches. */
