@@ -1,7 +1,6 @@
 package io.raftoral.workflow;
 
 import io.raftoral.workflow.RestartAncestors.Parent;
-import io.raftoral.workflow.RestartJournal.Step;
 import io.raftoral.workflow.base.EditionFeature;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -119,7 +118,7 @@ final class OpenAncestors {
   private static boolean isIdle(RaftoralClient client, Parent parent, String except) {
     List<String> unawaited =
         parent.journal().steps.stream()
-            .filter(Step::isChild)
+            .filter(RestartStep::isChild)
             .map(step -> step.name)
             .filter(id -> !id.equals(except) && !parent.journal().childEnds.containsKey(id))
             .toList();

@@ -1,6 +1,5 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.RestartJournal.Step;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Locale;
@@ -113,7 +112,7 @@ final class RestartAncestors {
 
   private static String reaction(
       RunDescription parent, RestartJournal journal, long received, boolean inBatch) {
-    for (Step step : journal.steps) {
+    for (RestartStep step : journal.steps) {
       if (step.position > received || journal.compensatesAfter(step, received)) {
         return "has continued with " + step;
       }

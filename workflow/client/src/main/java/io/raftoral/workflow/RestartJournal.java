@@ -2,183 +2,133 @@ package io.raftoral.workflow;
 
 import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.proto.v1.WorkflowProto.Compensation;
+import io.raftoral.workflow.RestartEntry.Kind;
 import io.raftoral.workflow.RestartPlan.State;
 import io.raftoral.workflow.base.HistoryFacts;
-import io.raftoral.workflow.base.Texts;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces a journal to the steps that other systems can see, for {@link RestartPoint}.
+ * Reduces a journal to the steps that other systems can see, for {@link RestartPoint}. Each field
+ * is derived once from the entries.
  *
  * <p>A <i>path</i> is a branch label and a position as numbers. Its first number is a position of
  * the main branch: that of the entry itself, or of the fork or message that led to it.
  */
 final class RestartJournal {
-  private static final Set<RunStatus> EXCEPTIONAL_ENDS =
-      Set.of(RunStatus.FAILED, RunStatus.CANCELLED, RunStatus.TIMED_OUT);
-  private static final Set<String> WAIT_KINDS =
-      Set.of("timer-set", "signal", "update", "child-end", "cancel");
-  private static final Set<String> BETWEEN_ATTEMPT_KINDS =
-      Set.of("timer-set", "timer-fired", "now", "intent");
+  private static final Comparator<RestartStep> BY_POSITION =
+      Comparator.<RestartStep>comparingLong(step -> step.position)
+          .thenComparing(step -> step.path, Arrays::compare);
 
-  /** A side effect with all its attempts, a child or a sent message. */
-  static final class Step {
-    final String branch;
-    final String kind;
-    final String name;
-    final long[] path;
-    final RestartFacts facts;
+  /** The entry that ends the run; null while it is open. */
+  private final @Nullable RestartEntry end;
 
-    /** The lowest restart position that keeps the step. */
-    final long position;
-
-    /** The restart position that repeats the step. */
-    long before;
-
-    State state;
-
-    /** The first lines of its failure, which recur in the failure of a run that it ends. */
-    List<String> failure = List.of();
-
-    boolean retrying;
-
-    /** Whether no further attempt follows. */
-    boolean exhausted;
-
-    /** Whether an attempt timed out or has an unknown outcome, and was not compensated. */
-    boolean mayHaveSucceeded;
-
-    /** Whether a failed attempt was neither rejected nor compensated. */
-    boolean unsettled;
-
-    /** The lowest restart position that keeps its first attempt. */
-    long first;
-
-    /** The position at which the code received this child's failure; 0 if it did not. */
-    long childFailedAt;
-
-    /** The step with which this compensation is paired. */
-    @Nullable Step target;
-
-    /** The next step of the same branch. */
-    @Nullable Step next;
-
-    Step(HistoryEntry entry, RestartFacts facts, long position) {
-      this.facts = facts;
-      exhausted = facts.getLastAttempt();
-      this.position = position;
-      first = position;
-      branch = entry.branch();
-      kind = entry.kind();
-      name = entry.name();
-      path = path(branch + entry.position());
-      before = path[0] - 1;
-      state = facts.hasCompensation() ? State.COMPENSATION : State.DONE;
-    }
-
-    void undo() {
-      state = state == State.DONE ? State.UNDONE : state;
-      mayHaveSucceeded = false;
-      unsettled = false;
-    }
-
-    RestartPlan.Step preview() {
-      boolean failedChild = state == State.DONE && childFailedAt > 0;
-      return new RestartPlan.Step(position, kind, name, failedChild ? State.FAILED : state);
-    }
-
-    boolean isChild() {
-      return kind.equals("child-start");
-    }
-
-    /** Whether it succeeded, and is not part of a compensation. */
-    boolean isProgress() {
-      return state == State.DONE || state == State.UNDONE;
-    }
-
-    @Override
-    public String toString() {
-      return kind + " " + name + " (position " + position + ")";
-    }
-  }
-
-  final List<Step> steps = new ArrayList<>();
+  final List<RestartStep> steps;
 
   /** The side effects that a cancellation interrupted, which have no entry of their own. */
-  final List<Step> interrupted = new ArrayList<>();
+  final List<RestartStep> interrupted;
+
+  /** The latest start of each child, by workflow ID. */
+  private final Map<String, RestartStep> children;
+
+  /** The timers that compensations are waiting for. */
+  private final List<RestartStep> compensationTimers;
 
   /** The positions at which the code received the ends of its children, by workflow ID. */
-  final Map<String, Long> childEnds = new HashMap<>();
+  final Map<String, Long> childEnds;
 
   /** The branches that have ended or responded, and whether they did so with an exception. */
-  final Map<String, Boolean> branchFailed = new HashMap<>();
+  final Map<String, Boolean> branchFailed;
 
-  /**
-   * How the run has ended, if it has.
-   *
-   * @param trace the stack trace of its failure, or its result
-   * @param duringEffect whether a side effect may have been in flight
-   */
-  record End(RunStatus status, String trace, boolean duringEffect) {}
-
-  End end = new End(RunStatus.RUNNING, "", false);
+  /** The kinds of the received messages, by the label that the branch of their handler has. */
+  private final Map<String, Kind> messages;
 
   /** The position that keeps all steps and all entries of the main branch. */
-  long lastPosition;
+  final long lastPosition;
 
   /** The last position at which the main code waited or was cancelled, outside a compensation. */
-  long lastWait;
+  final long lastWait;
 
   /** The position of the last cancellation; 0 if there is none. */
-  long lastCancel;
+  final long lastCancel;
 
   /**
    * The position of the last cancellation of a step that an earlier owner may have begun; 0 if
    * none.
    */
-  long lastDoubtfulCancel;
+  final long lastDoubtfulCancel;
 
   /** The position of a fork that a restart cannot keep, because it has no join; 0 if none. */
-  long unjoinedFork;
-
-  /** The kinds of the received messages, by the label that the branch of their handler has. */
-  private final Map<String, String> messages = new HashMap<>();
-
-  private final Map<String, Step> children = new HashMap<>();
-  private final Map<String, Step> lastSteps = new HashMap<>();
-  private final Set<String> branchesBetweenAttempts = new HashSet<>();
-  private final Set<Step> retriedAttempts = new HashSet<>();
-  private long count;
+  final long unjoinedFork;
 
   /** Whether the code has forked branches of which it needs only one. */
-  boolean hasAlternatives;
+  final boolean hasAlternatives;
 
-  /** The timers that compensations are waiting for, by branch. */
-  private final Map<String, Step> compensationTimers = new HashMap<>();
+  RestartJournal(List<RestartEntry> entries) {
+    end = entries.stream().filter(each -> each.isIn(Kind.ENDS)).findFirst().orElse(null);
+    List<RestartStep> inEntryOrder = RestartStep.allOf(entries, end);
+    steps = inEntryOrder.stream().sorted(BY_POSITION).toList();
+    interrupted =
+        entries.stream().filter(RestartEntry::isInterruption).map(RestartStep::of).toList();
+    children = latest(inEntryOrder, RestartStep::isChild, step -> step.name, step -> step);
+    compensationTimers = compensationTimers(entries);
+    childEnds =
+        latest(
+            entries, each -> each.is(Kind.CHILD_END), RestartEntry::name, RestartEntry::position);
+    branchFailed =
+        latest(
+            entries,
+            each -> !each.isInMainBranch() && (each.is(Kind.BRANCH_END) || each.is(Kind.ANSWER)),
+            RestartEntry::branch,
+            each -> !each.isSuccess());
+    messages =
+        latest(
+            entries,
+            each -> each.is(Kind.SIGNAL) || each.is(Kind.UPDATE),
+            each -> each.location() + ".0.",
+            RestartEntry::kind);
+
+    List<RestartEntry> main = entries.stream().filter(RestartEntry::isInMainBranch).toList();
+    lastPosition =
+        Math.max(
+            lastPosition(main, each -> !each.isIn(Kind.ENDS)),
+            lastPosition(entries, each -> each.isIn(Kind.STEPS)));
+    lastWait = lastPosition(main, each -> each.isIn(Kind.WAITS) && !each.facts().hasCompensation());
+    lastCancel = lastPosition(entries, each -> each.is(Kind.CANCEL));
+    lastDoubtfulCancel =
+        lastPosition(entries, each -> each.is(Kind.CANCEL) && each.facts().getEffectMayHaveBegun());
+    long fork = lastPosition(main, each -> each.facts().getNeedsJoin());
+    unjoinedFork = fork > lastPosition(main, each -> each.is(Kind.JOIN)) ? fork : 0;
+    hasAlternatives =
+        entries.stream().anyMatch(each -> each.is(Kind.FORK_ANY) || each.is(Kind.FORK_RACE));
+    pairCompensations();
+  }
 
   /** Reads the journal of a run; 0 stands for the latest. */
   static RestartJournal read(RaftoralClient client, String id, long run) {
-    RestartJournal journal = new RestartJournal();
+    List<RestartEntry> entries = new ArrayList<>();
     String token = run == 0 ? "" : run + ".";
     do {
       HistoryDetails details = client.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
       Map<String, RestartFacts> facts =
           details instanceof HistoryFacts page ? page.restartFacts() : Map.of();
-      details.page().entries().forEach(entry -> journal.add(entry, facts));
+      for (HistoryEntry entry : details.page().entries()) {
+        entries.add(RestartEntry.of(entry, entries.size() + 1, facts));
+      }
       token = details.page().nextPageToken();
     } while (!token.isEmpty());
-    return journal.finish();
+    return new RestartJournal(entries);
   }
 
   /** Returns an empty journal if the run was deleted. */
@@ -189,133 +139,39 @@ final class RestartJournal {
       if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
         throw refused;
       }
-      return new RestartJournal();
+      return new RestartJournal(List.of());
     }
   }
 
-  void add(HistoryEntry entry, Map<String, RestartFacts> pageFacts) {
-    String branch = entry.branch();
-    String location = branch + entry.position();
-    RestartFacts facts = HistoryFacts.of(location, entry.value(), pageFacts);
-    // A branch with its own journal counts from 1 again, and is kept or dropped with its fork.
-    long position = entry.position() == ++count ? count : path(location)[0];
-    if (entry.kind().equals("timer-set") && facts.hasCompensation()) {
-      compensationTimers.put(branch, new Step(entry, facts, position));
-    } else if (entry.kind().equals("timer-fired") || !facts.hasCompensation()) {
-      compensationTimers.remove(branch);
-    }
-    switch (entry.kind()) {
-      case "completed", "failed", "cancelled", "terminated", "timed-out", "continued-as-new" -> {
-        String status = entry.kind().toUpperCase(Locale.ROOT).replace('-', '_');
-        end = new End(RunStatus.valueOf(status), entry.value(), facts.getEffectInFlight());
-        return;
-      }
-      case "effect", "child-start", "signal-sent", "cancel-sent" -> {
-        addStep(new Step(entry, facts, position), entry.value());
-        return;
-      }
-      case "signal", "update" -> messages.put(location + ".0.", entry.kind());
-      case "fork-any", "fork-race" -> hasAlternatives = true;
-      case "cancel" -> {
-        lastCancel = Math.max(lastCancel, position);
-        if (facts.getEffectMayHaveBegun()) {
-          lastDoubtfulCancel = Math.max(lastDoubtfulCancel, position);
-        }
-        if (facts.getEffectInFlight()) {
-          Step effect = new Step(entry, facts, position);
-          effect.state = State.FAILED;
-          effect.mayHaveSucceeded = true;
-          interrupted.add(effect);
-        }
-      }
-      case "child-end" -> {
-        childEnds.put(entry.name(), position);
-        Step child = children.get(entry.name());
-        if (child != null && !HistoryFacts.isSuccess(facts)) {
-          child.childFailedAt = position;
-        }
-      }
-      case "branch-end", "answer" -> {
-        if (!branch.isEmpty()) {
-          branchFailed.put(branch, !HistoryFacts.isSuccess(facts));
-        }
-      }
-      case "timer-fired" -> {
-        Step failedByOperator = facts.getLastAttempt() ? lastSteps.get(branch) : null;
-        if (failedByOperator != null) {
-          failedByOperator.retrying = false;
-          failedByOperator.exhausted = true;
-        }
-      }
-      case "timer-set" -> {
-        Step last = lastSteps.get(branch);
-        if (last != null) {
-          last.retrying = last.state == State.FAILED && !last.exhausted;
-        }
-      }
-      default -> {}
-    }
-    if (!BETWEEN_ATTEMPT_KINDS.contains(entry.kind())) {
-      branchesBetweenAttempts.remove(branch);
-    }
-    if (branch.isEmpty()) {
-      lastPosition = position;
-      if (facts.getNeedsJoin()) {
-        unjoinedFork = position;
-      } else if (entry.kind().equals("join")) {
-        unjoinedFork = 0;
-      }
-      lastWait =
-          WAIT_KINDS.contains(entry.kind()) && !facts.hasCompensation() ? position : lastWait;
-    }
+  private static long lastPosition(List<RestartEntry> entries, Predicate<RestartEntry> test) {
+    return entries.stream().filter(test).mapToLong(RestartEntry::position).max().orElse(0);
   }
 
-  private void addStep(Step step, String value) {
-    if (step.isChild()) {
-      children.put(step.name, step);
-    } else if (step.kind.equals("effect") && !HistoryFacts.isSuccess(step.facts)) {
-      step.state = State.FAILED;
-      step.unsettled = !step.facts.getRejected();
-      boolean unknown = step.facts.getResult() == RestartFacts.Result.RESULT_UNKNOWN;
-      step.mayHaveSucceeded = unknown || step.facts.getTimedOut();
-      // Without the key, only the stack frames of a failure are legible.
-      step.failure =
-          unknown
-              ? List.of(OutcomeUnknownException.class.getName())
-              : value
-                  .lines()
-                  .limit(2)
-                  .filter(line -> !line.contains("encrypted (key "))
-                  .map(line -> Texts.start(line, 200))
-                  .toList();
-    }
-    boolean adjacent = !branchesBetweenAttempts.add(step.branch);
-    Step last = lastSteps.put(step.branch, step);
-    if (last != null) {
-      last.next = step;
-      if (last.state == State.FAILED && !last.exhausted && last.name.equals(step.name)) {
-        retriedAttempts.add(last);
-        step.mayHaveSucceeded |= last.mayHaveSucceeded;
-        step.unsettled |= last.unsettled;
-        step.first = last.first;
-        step.before = adjacent ? last.before : step.before;
+  /** Maps each key to the value of the last matching element that has it. */
+  private static <T, V> Map<String, V> latest(
+      List<T> elements, Predicate<T> test, Function<T, String> key, Function<T, V> value) {
+    return elements.stream()
+        .filter(test)
+        .collect(Collectors.toUnmodifiableMap(key, value, (earlier, later) -> later));
+  }
+
+  private static List<RestartStep> compensationTimers(List<RestartEntry> entries) {
+    Map<String, RestartEntry> byBranch = new HashMap<>();
+    for (RestartEntry entry : entries) {
+      if (entry.is(Kind.TIMER_FIRED) || !entry.facts().hasCompensation()) {
+        byBranch.remove(entry.branch());
+      } else if (entry.is(Kind.TIMER_SET)) {
+        byBranch.put(entry.branch(), entry);
       }
     }
-    steps.add(step);
-    lastPosition = Math.max(lastPosition, step.position);
+    return byBranch.values().stream().map(RestartStep::of).toList();
   }
 
   /** Pairs each compensation with the first step after its registration that no later one has. */
-  RestartJournal finish() {
-    steps.removeAll(retriedAttempts);
-    steps.sort(
-        (one, other) ->
-            one.position == other.position
-                ? Arrays.compare(one.path, other.path)
-                : Long.compare(one.position, other.position));
-    TreeMap<long[], Step> unpaired = new TreeMap<>(Arrays::compare);
-    Map<Compensation, List<Step>> compensations = new LinkedHashMap<>();
-    for (Step step : steps) {
+  private void pairCompensations() {
+    TreeMap<long[], RestartStep> unpaired = new TreeMap<>(Arrays::compare);
+    Map<Compensation, List<RestartStep>> compensations = new LinkedHashMap<>();
+    for (RestartStep step : steps) {
       if (step.facts.hasCompensation()) {
         compensations
             .computeIfAbsent(step.facts.getCompensation(), any -> new ArrayList<>())
@@ -339,14 +195,9 @@ final class RestartJournal {
               .filter(step -> handler(step.branch).equals(handler(branch)))
               .findFirst()
               .map(step -> unpaired.remove(step.path))
-              .filter(step -> undo.stream().noneMatch(each -> each.state == State.FAILED))
-              .ifPresent(
-                  step -> {
-                    step.undo();
-                    undo.forEach(each -> each.target = step);
-                  });
+              .filter(step -> undo.stream().noneMatch(each -> each.state() == State.FAILED))
+              .ifPresent(step -> step.markCompensatedBy(undo));
         });
-    return this;
   }
 
   /** Returns the label of the handler that a branch is or belongs to; empty for the main code. */
@@ -360,26 +211,31 @@ final class RestartJournal {
 
   /** Whether a step has succeeded, or may have, and was not undone. */
   boolean mayHaveLeftEffects() {
-    return end.duringEffect
-        || interrupted.stream().anyMatch(effect -> effect.mayHaveSucceeded)
-        || steps.stream().anyMatch(step -> step.state == State.DONE || step.mayHaveSucceeded);
+    return endedDuringEffect()
+        || interrupted.stream().anyMatch(effect -> effect.mayHaveSucceeded())
+        || steps.stream().anyMatch(step -> step.state() == State.DONE || step.mayHaveSucceeded());
   }
 
   RunStatus status() {
-    return end.status;
+    return end == null ? RunStatus.RUNNING : RunStatus.valueOf(end.kind().name());
+  }
+
+  /** Whether a side effect may have been in flight when the run ended. */
+  boolean endedDuringEffect() {
+    return end != null && end.facts().getEffectInFlight();
   }
 
   boolean endsWithException() {
-    return EXCEPTIONAL_ENDS.contains(end.status);
+    return end != null && end.isIn(Kind.EXCEPTIONAL_ENDS);
   }
 
   /** Whether a step compensates for what happened at a position, or for the whole run. */
-  boolean compensatesAfter(Step step, long position) {
+  boolean compensatesAfter(RestartStep step, long position) {
     return step.facts.hasCompensation() && (step.position >= position || endsWithException());
   }
 
   boolean compensatesWithChild(String id) {
-    Step start = children.get(id);
+    RestartStep start = children.get(id);
     return start != null && start.facts.hasCompensation();
   }
 
@@ -387,8 +243,8 @@ final class RestartJournal {
    * Whether a step and a child both compensate, and the step is no fallback for the child. A later
    * step of the same compensation may be one.
    */
-  boolean compensatesAlongside(Step step, String child) {
-    Step start = children.get(child);
+  boolean compensatesAlongside(RestartStep step, String child) {
+    RestartStep start = children.get(child);
     return start != null
         && start.facts.hasCompensation()
         && step.facts.hasCompensation()
@@ -399,9 +255,9 @@ final class RestartJournal {
 
   /** Whether the compensation that started a child has taken a step since a position, or sleeps. */
   boolean hasFallback(String child, long position) {
-    Step start = children.get(child);
+    RestartStep start = children.get(child);
     return start != null
-        && Stream.concat(steps.stream(), compensationTimers.values().stream())
+        && Stream.concat(steps.stream(), compensationTimers.stream())
             .anyMatch(
                 step ->
                     step.position > position
@@ -411,7 +267,7 @@ final class RestartJournal {
 
   /** Returns the other children, except those whose failure may have caused this one's start. */
   Stream<String> siblingsOf(String child) {
-    Step start = children.get(child);
+    RestartStep start = children.get(child);
     return steps.reversed().stream()
         .filter(
             step ->
@@ -443,13 +299,13 @@ final class RestartJournal {
     return children.containsKey(id);
   }
 
-  boolean isInAnsweredUpdate(Step step) {
+  boolean isInAnsweredUpdate(RestartStep step) {
     String handler = handler(step.branch);
-    return "update".equals(messages.get(handler)) && branchFailed.containsKey(handler);
+    return messages.get(handler) == Kind.UPDATE && branchFailed.containsKey(handler);
   }
 
   /** Whether the same code executes a step after another, rather than concurrently with it. */
-  boolean follows(Step step, Step earlier) {
+  boolean follows(RestartStep step, RestartStep earlier) {
     return Arrays.mismatch(step.path, earlier.path) % 2 == 0
         && Arrays.compare(step.path, earlier.path) > 0
         && handler(step.branch).equals(handler(earlier.branch));

@@ -1,10 +1,10 @@
 package io.raftoral.workflow;
 
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.RestartJournal.Step;
 import io.raftoral.workflow.RestartPlan.State;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.RestartWarnings;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +25,7 @@ final class RestartPoint {
   private static final int MAX_LOGGED_STEPS = 10;
 
   private final RestartJournal journal;
-  private final List<Step> steps;
+  private final List<RestartStep> steps;
 
   /** Whether the run has failed or is blocked. */
   private final boolean failed;
@@ -33,7 +33,7 @@ final class RestartPoint {
   private final long lastProgress;
 
   /** The last failure that nothing has handled. */
-  private final @Nullable Step cause;
+  private final @Nullable RestartStep cause;
 
   private long position;
   private boolean movedBeforeSaga;
@@ -44,10 +44,10 @@ final class RestartPoint {
     this.journal = journal;
     steps = journal.steps;
     failed = blocked || journal.status() == RunStatus.FAILED;
-    lastProgress = last(Step::isProgress).map(step -> step.position).orElse(0L);
+    lastProgress = last(RestartStep::isProgress).map(step -> step.position).orElse(0L);
     cause =
         steps.reversed().stream()
-            .filter(step -> step.state == State.FAILED && isUnhandled(step))
+            .filter(step -> step.state() == State.FAILED && isUnhandled(step))
             .max(Comparator.comparingLong(step -> step.before))
             .orElse(null);
     position = cause == null ? journal.lastPosition : cause.before;
@@ -66,9 +66,9 @@ final class RestartPoint {
 
   /** Returns the position for a journal whose nodes send no further facts. */
   static long of(Stream<HistoryEntry> entries) {
-    RestartJournal journal = new RestartJournal();
-    entries.forEach(entry -> journal.add(entry, Map.of()));
-    RestartPoint point = new RestartPoint(journal.finish(), false);
+    List<RestartEntry> converted = new ArrayList<>();
+    entries.forEach(entry -> converted.add(RestartEntry.of(entry, converted.size() + 1, Map.of())));
+    RestartPoint point = new RestartPoint(new RestartJournal(converted), false);
     point.moveBeforeSagasAndForks();
     return point.position;
   }
@@ -120,7 +120,7 @@ final class RestartPoint {
             || (!point.doubt.isEmpty()
                 && EditionFeature.CAUTIOUS_RESTARTS.isIn(
                     client.edition(id, description.summary().run()))),
-        point.steps.stream().map(Step::preview).toList());
+        point.steps.stream().map(RestartStep::preview).toList());
   }
 
   /** Returns the risk that does not refuse the restart; empty if there is none. */
@@ -136,13 +136,13 @@ final class RestartPoint {
   /** Names a repeated step that may take effect twice; empty if there is none. */
   private String newKeyWarning(RaftoralClient client, RunSummary run) {
     String id = run.workflowId();
-    Optional<Step> failure =
+    Optional<RestartStep> failure =
         last(
             step ->
                 (step.position > position || resumesRetrying(step))
-                    && step.unsettled
-                    && step.state != State.DONE
-                    && step.state != State.COMPENSATION);
+                    && step.isUnsettled()
+                    && step.state() != State.DONE
+                    && step.state() != State.COMPENSATION);
     if (failure.isPresent()) {
       return RestartWarnings.newKey(id, failure.get().toString());
     }
@@ -170,9 +170,9 @@ final class RestartPoint {
   }
 
   /** Whether a step has attempts left, which the new run would make with its own key. */
-  private boolean resumesRetrying(Step step) {
+  private boolean resumesRetrying(RestartStep step) {
     return step.retrying
-        && step.next == null
+        && step.isLastOfBranch
         && !journal.branchFailed.containsKey(step.branch)
         && journal.lastCancel < step.position;
   }
@@ -195,11 +195,11 @@ final class RestartPoint {
         steps.stream()
             .filter(
                 undo ->
-                    undo.target != null
-                        && undo.target.state == State.UNDONE
-                        && undo.target.position > position)
+                    undo.target() != null
+                        && undo.target().state() == State.UNDONE
+                        && undo.target().position > position)
             .limit(MAX_LOGGED_STEPS)
-            .map(undo -> undo + " has undone " + undo.target)
+            .map(undo -> undo + " has undone " + undo.target())
             .toList();
     if (!undone.isEmpty()) {
       QueuedLog.of(RestartPoint.class)
@@ -208,7 +208,7 @@ final class RestartPoint {
               id,
               String.join(", and ", undone));
     } else if (cause == null && journal.status() == RunStatus.COMPLETED) {
-      last(step -> step.state == State.FAILED)
+      last(step -> step.state() == State.FAILED)
           .ifPresent(
               step ->
                   QueuedLog.of(RestartPoint.class)
@@ -242,7 +242,7 @@ final class RestartPoint {
       }
       point.checkChildren(client);
       if (point.doubt.isEmpty()) {
-        OpenAncestors.findRefusal(client, run, point.cause.unsettled)
+        OpenAncestors.findRefusal(client, run, point.cause.isUnsettled())
             .ifPresent(refusal -> point.doubt(true, refusal));
       }
       point.checkParent(client, run, true);
@@ -270,10 +270,10 @@ final class RestartPoint {
             .min()
             .orElse(0);
     if (before == 0
-        || journal.end.duringEffect()
+        || journal.endedDuringEffect()
         || journal.lastDoubtfulCancel > before
         || Stream.concat(steps.stream(), journal.interrupted.stream())
-            .anyMatch(step -> step.position > before || (step.retrying && step.next == null))) {
+            .anyMatch(step -> step.position > before || (step.retrying && step.isLastOfBranch))) {
       return "";
     }
     List<String> repairs =
@@ -306,11 +306,11 @@ final class RestartPoint {
   }
 
   /** Drops as many attempts as possible, while keeping what other branches did between them. */
-  private void moveBeforeAttempts(Step failure) {
+  private void moveBeforeAttempts(RestartStep failure) {
     long first = failure.first;
     long last = failure.position;
-    for (Step step : steps) {
-      if (step.state == State.FAILED
+    for (RestartStep step : steps) {
+      if (step.state() == State.FAILED
           && !step.retrying
           && step.path[0] == failure.path[0]
           && !journal.follows(failure, step)
@@ -320,33 +320,33 @@ final class RestartPoint {
       }
     }
     position = first - 1;
-    for (Step step : steps) {
-      if (step.state != State.FAILED && step.position < last) {
+    for (RestartStep step : steps) {
+      if (step.state() != State.FAILED && step.position < last) {
         position = Math.max(position, step.position);
       }
     }
   }
 
-  private void checkRetriedSteps(Step failure, String name) {
+  private void checkRetriedSteps(RestartStep failure, String name) {
     if (!name.isEmpty()
         && last(step ->
-                step.state == State.FAILED && step.position > position && step.name.equals(name))
+                step.state() == State.FAILED && step.position > position && step.name.equals(name))
             .isEmpty()) {
       doubt(true, "it ended with " + failure + ", not with " + name);
     }
-    for (Step step : steps) {
+    for (RestartStep step : steps) {
       if (step.position <= position) {
         continue;
       }
-      if (journal.follows(step, failure) || step.state == State.COMPENSATION) {
+      if (journal.follows(step, failure) || step.state() == State.COMPENSATION) {
         doubt(true, step + " ran after " + failure + ", and may have undone it or an earlier step");
-      } else if (step.state != State.FAILED || journal.isInAnsweredUpdate(step)) {
+      } else if (step.state() != State.FAILED || journal.isInAnsweredUpdate(step)) {
         doubt(true, step + " would run again");
       }
     }
   }
 
-  private boolean isUnhandled(Step step) {
+  private boolean isUnhandled(RestartStep step) {
     if (journal.isInAnsweredUpdate(step)) {
       return false;
     }
@@ -354,7 +354,7 @@ final class RestartPoint {
     if (step.retrying && !failed && journal.status() != RunStatus.COMPLETED) {
       // A branch that has ended in an open run has lost a race.
       return (endsWithException
-              || (step.next == null && !journal.branchFailed.containsKey(step.branch)))
+              || (step.isLastOfBranch && !journal.branchFailed.containsKey(step.branch)))
           && last(later ->
                   later.isProgress()
                       && later.position > step.before
@@ -363,13 +363,7 @@ final class RestartPoint {
     }
     // The code may have replaced the exception, but has not continued.
     boolean isLast = lastProgress <= step.before && journal.lastWait <= step.position;
-    return hasEndedRun(step) || (isLast && failed);
-  }
-
-  private boolean hasEndedRun(Step step) {
-    return journal.endsWithException()
-        && !step.failure.isEmpty()
-        && step.failure.stream().allMatch(journal.end.trace()::contains);
+    return step.hasEndedRun || (isLast && failed);
   }
 
   private void moveBeforeSagas() {
@@ -378,13 +372,13 @@ final class RestartPoint {
         cause == null && journal.endsWithException()
             ? Math.max(lastProgress, journal.lastWait)
             : Long.MAX_VALUE;
-    for (Step step : steps.reversed()) {
+    for (RestartStep step : steps.reversed()) {
       boolean endsRun = step.position >= endingFrom && journal.handler(step.branch).isEmpty();
-      if (step.state == State.COMPENSATION && (step.position > position || endsRun)) {
+      if (step.state() == State.COMPENSATION && (step.position > position || endsRun)) {
         long start = sagaStart(step);
         if (start < position
             && last(kept ->
-                    kept.state != State.FAILED
+                    kept.state() != State.FAILED
                         && kept.position > start
                         && kept.position <= position)
                 .isPresent()) {
@@ -395,7 +389,7 @@ final class RestartPoint {
     }
   }
 
-  private static long sagaStart(Step compensation) {
+  private static long sagaStart(RestartStep compensation) {
     long[] path = RestartJournal.path(compensation.facts.getCompensation().getSaga());
     return path.length == 1 ? path[0] : path[0] - 1;
   }
@@ -407,15 +401,16 @@ final class RestartPoint {
       doubt(false, "the cancellation at position " + journal.lastCancel + " would end it again");
     }
     checkInterruptedEffects();
-    Step kept = last(step -> step.state == State.DONE && step.position <= position).orElse(null);
-    for (Step step : steps) {
+    RestartStep kept =
+        last(step -> step.state() == State.DONE && step.position <= position).orElse(null);
+    for (RestartStep step : steps) {
       if (step.position <= position) {
         checkKeptChildFailure(step);
-      } else if (step.state == State.COMPENSATION) {
+      } else if (step.state() == State.COMPENSATION) {
         checkDroppedCompensation(step);
-      } else if (step.state == State.FAILED) {
+      } else if (step.state() == State.FAILED) {
         checkRepeatedFailure(step);
-      } else if (step.state == State.DONE && cause != null && journal.follows(step, cause)) {
+      } else if (step.state() == State.DONE && cause != null && journal.follows(step, cause)) {
         if (kept != null) {
           doubt(
               cause.facts.getUnmarkedSagas(),
@@ -423,7 +418,7 @@ final class RestartPoint {
         } else if (journal.lastWait > cause.position) {
           doubt(false, step + " would run again, although the code continued after " + cause);
         }
-      } else if (step.state == State.DONE) {
+      } else if (step.state() == State.DONE) {
         doubt(
             movedBeforeSaga,
             step + " would run again, but no compensation is known to have undone it");
@@ -432,11 +427,11 @@ final class RestartPoint {
   }
 
   private void checkInterruptedEffects() {
-    if (journal.end.duringEffect()) {
+    if (journal.endedDuringEffect()) {
       doubt(false, "an effect may have been in flight when the run ended, and would get a new key");
     }
-    for (Step effect : journal.interrupted) {
-      if (effect.mayHaveSucceeded && effect.position > position) {
+    for (RestartStep effect : journal.interrupted) {
+      if (effect.mayHaveSucceeded() && effect.position > position) {
         doubt(
             false,
             "the effect that was interrupted at position "
@@ -446,32 +441,33 @@ final class RestartPoint {
     }
   }
 
-  private void checkKeptChildFailure(Step step) {
+  private void checkKeptChildFailure(RestartStep step) {
     if (hasFailedRun(step) && step.childFailedAt <= position) {
       doubt(false, "the failure of " + step + " would end it again");
     }
   }
 
-  private boolean hasFailedRun(Step child) {
+  private boolean hasFailedRun(RestartStep child) {
     // The code may have replaced the exception, but has not continued.
     boolean isLast =
         cause == null && Math.max(lastProgress, journal.lastWait) <= child.childFailedAt;
     return journal.status() == RunStatus.FAILED
         && child.childFailedAt > 0
-        && (isLast || journal.end.trace().contains("child workflow \"" + child.name + "\""));
+        && (isLast || child.hasEndedRun);
   }
 
   /** A compensation without a successful step of its own may be meant for the preceding one. */
-  private void checkDroppedCompensation(Step undo) {
-    if (undo.target == null || !undo.target.isProgress() || undo.target.childFailedAt > 0) {
+  private void checkDroppedCompensation(RestartStep undo) {
+    RestartStep target = undo.target();
+    if (target == null || !target.isProgress() || target.childFailedAt > 0) {
       long[] registered = RestartJournal.path(undo.facts.getCompensation().getRegistered());
       last(step -> Arrays.compare(step.path, registered) <= 0 && journal.follows(undo, step))
-          .filter(step -> step.state == State.DONE && step.position <= position)
+          .filter(step -> step.state() == State.DONE && step.position <= position)
           .ifPresent(step -> doubt(false, undo + " may have undone " + step + ", which is kept"));
     }
   }
 
-  private void checkRepeatedFailure(Step step) {
+  private void checkRepeatedFailure(RestartStep step) {
     if (step.facts.hasCompensation()) {
       if (sagaStart(step) >= position) {
         doubt(true, "the compensation " + step + " failed, so its saga is only partly undone");
@@ -479,7 +475,7 @@ final class RestartPoint {
     } else if (journal.isInAnsweredUpdate(step) || wasCaught(step)) {
       doubt(true, step + " would run again, although its failure was handled");
     }
-    if (step.mayHaveSucceeded) {
+    if (step.mayHaveSucceeded()) {
       doubt(
           false,
           step
@@ -487,26 +483,21 @@ final class RestartPoint {
     }
   }
 
-  private boolean wasCaught(Step step) {
-    boolean continued =
-        (step.next != null && step.next.isProgress()) || (!failed && !step.retrying);
-    return continued
-        && !journal.branchFailed.getOrDefault(step.branch, false)
-        && !hasEndedRun(step);
+  private boolean wasCaught(RestartStep step) {
+    boolean continued = step.isFollowedByProgress || (!failed && !step.retrying);
+    return continued && !journal.branchFailed.getOrDefault(step.branch, false) && !step.hasEndedRun;
   }
 
   /** A compensation that starts a child has undone its step only once that child has completed. */
   private void checkCompensatingChildren(RaftoralClient client) {
-    for (Step step : steps) {
+    for (RestartStep step : steps) {
       if (step.isChild()
-          && step.state == State.COMPENSATION
+          && step.state() == State.COMPENSATION
           && step.position > position
           && (step.childFailedAt > 0 || !journal.childEnds.containsKey(step.name))
           && readChild(client, step.name).status() != RunStatus.COMPLETED) {
         doubt(true, "the compensation " + step + " has not completed");
-        if (step.target != null && step.target.state == State.UNDONE) {
-          step.target.state = State.DONE;
-        }
+        step.markIncomplete();
       }
     }
   }
@@ -517,11 +508,11 @@ final class RestartPoint {
         journal.endsWithException()
             && (journal.status() != RunStatus.CANCELLED || position < journal.lastPosition);
     boolean terminated = journal.status() == RunStatus.TERMINATED;
-    for (Step step : steps) {
+    for (RestartStep step : steps) {
       boolean kept = step.position <= position;
       boolean open = journal.childEnds.getOrDefault(step.name, Long.MAX_VALUE) > position;
       if (!step.isChild()
-          || step.state != State.DONE
+          || step.state() != State.DONE
           || !(kept ? open && (cancelsChildren || terminated) : movedBeforeSaga)) {
         continue;
       }
@@ -538,11 +529,10 @@ final class RestartPoint {
           && child.endsWithException()
           && !child.mayHaveLeftEffects()
           && isOnlyRunOfChild(client.describe(step.name))) {
-        step.unsettled =
+        step.markUndoneByItself(
             child.lastDoubtfulCancel > 0
                 || child.steps.stream()
-                    .anyMatch(each -> each.state == State.FAILED && each.unsettled);
-        step.state = State.UNDONE;
+                    .anyMatch(each -> each.state() == State.FAILED && each.isUnsettled()));
       }
     }
   }
@@ -571,7 +561,7 @@ final class RestartPoint {
     RestartJournal parent = RestartJournal.readIfRetained(client, run.parent(), 0);
     String id = run.summary().workflowId();
     long end = parent.childEnds.getOrDefault(id, Long.MAX_VALUE);
-    for (Step step : parent.steps) {
+    for (RestartStep step : parent.steps) {
       if (keepsKeys && parent.compensatesAlongside(step, id)) {
         continue;
       }
@@ -626,7 +616,7 @@ final class RestartPoint {
     }
   }
 
-  private Optional<Step> last(Predicate<Step> test) {
+  private Optional<RestartStep> last(Predicate<RestartStep> test) {
     return steps.reversed().stream().filter(test).findFirst();
   }
 }
