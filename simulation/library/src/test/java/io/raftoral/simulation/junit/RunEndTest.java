@@ -178,7 +178,9 @@ class RunEndTest {
       run.signal("deposit", 7);
 
       assertThat(run.result()).isEqualTo(edition == 3 ? 107 : 100);
-      assertThat(warnings(cluster)).isEqualTo(edition == 3 ? List.of() : List.of("late-message"));
+      // The input does not reflect the main code's step either.
+      List<String> overtaken = place.equals("main") ? List.of("outcome-unknown") : List.of();
+      assertThat(warnings(cluster)).isEqualTo(edition == 3 ? overtaken : List.of("late-message"));
     }
   }
 
@@ -327,6 +329,73 @@ class RunEndTest {
       assertThat(run.result()).isEqualTo(1);
       assertThat(calls).containsExactly("charge", "refund");
       assertThat(warnings(cluster)).isEmpty();
+    }
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "saga, charge refund, ''",
+    "all, charge charge refund, ''",
+    "bounded all, charge, outcome-unknown",
+    "any, charge, outcome-unknown",
+    "shielded saga, charge, outcome-unknown",
+    "no saga, charge, outcome-unknown"
+  })
+  void aStepThatAHandlersContinuationOvertakesIsCompensatedOrReported(
+      String form, String steps, String warning) {
+    var type =
+        account(
+            3,
+            (context, _) -> {
+              context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
+              Callable<Integer> charge = () -> step(context, "charge", 3_000);
+              Callable<Integer> order =
+                  () ->
+                      context.saga(
+                          saga -> {
+                            switch (form) {
+                              case "all" -> context.all(List.of(charge, charge));
+                              case "bounded all" -> context.all(List.of(charge, charge), 1);
+                              case "any" -> context.any(List.of(charge));
+                              default -> charge.call();
+                            }
+                            saga.compensateWith(() -> step(context, "refund", 10));
+                            return 0;
+                          });
+              return switch (form) {
+                case "shielded saga" -> context.shielded(order::call);
+                case "no saga" -> charge.call();
+                default -> order.call();
+              };
+            });
+    try (VirtualCluster cluster = open(type)) {
+      SimulatedRun<Integer> run = cluster.start(type, "w", 0);
+      cluster.advance(ofSeconds(1));
+      run.signal("roll", 0);
+
+      assertThat(run.result()).isEqualTo(1);
+      assertThat(String.join(" ", calls)).isEqualTo(steps);
+      assertThat(String.join(" ", warnings(cluster))).isEqualTo(warning);
+    }
+  }
+
+  @Test
+  void aFailureThatReplacesAHandlersContinuationIsReported() {
+    var type =
+        account(
+            3,
+            (context, _) -> {
+              context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
+              throw new IllegalStateException("unexpected " + step(context, "check", 3_000));
+            });
+    try (VirtualCluster cluster = open(type)) {
+      SimulatedRun<Integer> run = cluster.start(type, "w", 0);
+      cluster.advance(ofSeconds(1));
+      run.signal("roll", 0);
+      cluster.advance(ofSeconds(5));
+
+      assertThat(status(cluster)).isEqualTo(RunStatus.FAILED);
+      assertThat(warnings(cluster)).contains("unhandled-message");
     }
   }
 

@@ -106,6 +106,9 @@ public enum EditionFeature {
   /** Shielded code does not let a loser keep its saga, start further items or await a child. */
   LOSERS_STOP(3),
 
+  /** A saga cancels its open children, and waits for them, before it compensates. */
+  SAGAS_END_CHILDREN(3),
+
   /** A cancelled {@code any} throws the cancellation, even if its first branch has failed. */
   CANCELLED_ANY(3),
 

@@ -36,12 +36,16 @@ final class ChildWait implements Branch.AwaitedEvent {
   private final BranchScope scope;
   private final String id;
 
-  private volatile long deadlineMs = RunHead.NEVER;
+  /** When the wait ends without the child's end. */
+  private final long untilMs;
+
+  private volatile long deferredUntilMs = RunHead.NEVER;
   private boolean hasWarned;
 
-  ChildWait(RunEnvironment context, String id) {
+  ChildWait(RunEnvironment context, String id, long untilMs) {
     this.context = context;
     this.id = id;
+    this.untilMs = untilMs;
     reader = context.services().reader();
     parent = context.info();
     scope = context.branch().scope();
@@ -54,7 +58,7 @@ final class ChildWait implements Branch.AwaitedEvent {
 
   @Override
   public long deadlineMs() {
-    return deadlineMs;
+    return Math.min(untilMs, deferredUntilMs);
   }
 
   @Override
@@ -81,15 +85,20 @@ final class ChildWait implements Branch.AwaitedEvent {
                 + "\" to compensate; edition 3 ends that wait");
       }
     }
+    deferredUntilMs = waitEndMs(context, cancelledMs);
+    return context.services().clock().nowMs() < deferredUntilMs;
+  }
+
+  /** When a run stops waiting for the children that were cancelled at this time. */
+  static long waitEndMs(RunEnvironment context, long cancelledMs) {
     long latestStartMs =
         context
             .branch()
             .incarnation()
             .host()
             .requests()
-            .compensationStartMs(parent.origin().deadlineMs());
-    deadlineMs = Math.min(cancelledMs, latestStartMs) + COMPENSATION_WAIT_MS;
-    return context.services().clock().nowMs() < deadlineMs;
+            .compensationStartMs(context.info().origin().deadlineMs());
+    return Math.min(cancelledMs, latestStartMs) + COMPENSATION_WAIT_MS;
   }
 
   /**
@@ -118,7 +127,9 @@ final class ChildWait implements Branch.AwaitedEvent {
               "it was not started: its id belongs to a run that this one has not started",
               List.of()));
     }
-    return outcomeIfEnded(child);
+    Outcome ended = outcomeIfEnded(child);
+    long nowMs = context.services().clock().nowMs();
+    return ended == null && nowMs >= untilMs ? new Outcome.TimerFired(nowMs) : ended;
   }
 
   private @Nullable Outcome outcomeIfEnded(RunInfo child) {

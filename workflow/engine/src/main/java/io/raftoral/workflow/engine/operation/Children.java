@@ -26,6 +26,7 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -51,6 +52,9 @@ final class Children {
   private static final long MIN_ROLLOUT_PAUSE_MS = 20;
   private static final long MAX_ROLLOUT_PAUSE_MS = 1_000;
 
+  /** Ending a child takes two journal positions, and the compensations need some too. */
+  private static final int MAX_ENDED_BY_SAGA = 10_000;
+
   private final RunContext context;
 
   /**
@@ -72,6 +76,12 @@ final class Children {
    * The unawaited children of a cleanup, whose recorded policy does not show that it is a default.
    */
   private final Set<String> openInCleanup = new ConcurrentSkipListSet<>();
+
+  /**
+   * In edition 3, the children with the default policy whose end the code has not received, and
+   * whether it has cancelled them.
+   */
+  private final Map<String, Boolean> unawaited = new ConcurrentHashMap<>();
 
   Children(RunContext context) {
     this.context = context;
@@ -108,7 +118,7 @@ final class Children {
     if (outcome instanceof Outcome.ChildEnded refused
         && refused.result() instanceof Result.Failure refusal) {
       if (refusal.isA(POSTPONED)) {
-        var _ = awaitEnd(id);
+        var _ = awaitEnd(id, RunHead.NEVER);
         return start(type, id, input, onClose, queue);
       }
       if (refusal.isA(ID_IN_USE)) {
@@ -131,6 +141,10 @@ final class Children {
         && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
       openOf(context.branch().path()).add(id);
     }
+    if (outcome instanceof Outcome.ChildStarted started && isEndedBySaga(started.start())) {
+      unawaited.put(id, false);
+      context.branch().sagas().addChild(id);
+    }
     if (onClose.isCancelledWithParent()) {
       context.branch().sagas().addChild(id);
       // A compensation has a warning of its own.
@@ -142,6 +156,17 @@ final class Children {
       }
     }
     return handleFor(id, type.resultType());
+  }
+
+  /**
+   * Follows the recorded policy, because a deployment may change the requested one. In shielded
+   * code, the default is recorded as {@code REQUEST_CANCEL}.
+   */
+  private boolean isEndedBySaga(ChildStart recorded) {
+    return context.has(EditionFeature.SAGAS_END_CHILDREN)
+        && (recorded.onParentClose().isCancelledWithParent()
+            || recorded.onParentClose() == ChildPolicy.REQUEST_CANCEL
+                && context.branch().cancellation().isShielded());
   }
 
   /** Warns if the run's end cancels a child of its cleanup, such as a refund. */
@@ -177,20 +202,50 @@ final class Children {
   void cancelOpen() {
     Set<String> open = openByBranch.remove(context.branch().path());
     for (String id : open == null ? Set.<String>of() : open) {
-      try {
-        senderTo(id).cancel("the branch that started this child was cancelled");
-      } catch (RefusedException | LimitExceededException _) {
-        // The child is gone, or the journal is full. The end of this run cancels what is left.
+      tryCancel(id, "the branch that started this child was cancelled");
+    }
+  }
+
+  /**
+   * Cancels those of a failed saga's children that may be open, and waits until they have ended.
+   */
+  void endBeforeCompensation(Collection<String> ids) {
+    List<String> open =
+        ids.stream().filter(unawaited::containsKey).limit(MAX_ENDED_BY_SAGA).toList();
+    for (String id : open) {
+      if (Boolean.FALSE.equals(unawaited.get(id))) {
+        tryCancel(id, "the saga that started this child is compensating");
       }
     }
+    // Replay follows the recorded outcomes, so replicas need not agree on this time.
+    long untilMs = ChildWait.waitEndMs(context, context.branch().journal().operationStartMs());
+    for (String id : open) {
+      if (!(awaitEnd(id, untilMs) instanceof Outcome.ChildEnded)) {
+        return;
+      }
+    }
+  }
+
+  private void tryCancel(String id, String reason) {
+    try {
+      cancel(id, reason);
+    } catch (RefusedException | LimitExceededException _) {
+      // The child is gone, or the journal is full. The end of this run cancels what is left.
+    }
+  }
+
+  private void cancel(String id, String reason) {
+    senderTo(id).cancel(reason);
+    unawaited.replace(id, true);
   }
 
   private MessageSender senderTo(String id) {
     return new MessageSender(context, id, context.info()::isParentOf);
   }
 
-  private Outcome.ChildEnded awaitEnd(String id) {
-    return (Outcome.ChildEnded)
+  /** Returns the child's end, or the timer's outcome if {@code untilMs} comes first. */
+  private Outcome awaitEnd(String id, long untilMs) {
+    Outcome outcome =
         context
             .waits()
             .await(
@@ -199,9 +254,13 @@ final class Children {
                         Operation.Purpose.CHILD,
                         id,
                         signals,
-                        new Operation.Span(sinceMs, RunHead.NEVER),
+                        new Operation.Span(sinceMs, untilMs),
                         null),
-                new ChildWait(context, id));
+                new ChildWait(context, id, untilMs));
+    if (outcome instanceof Outcome.ChildEnded) {
+      unawaited.remove(id);
+    }
+    return outcome;
   }
 
   /**
@@ -407,7 +466,7 @@ final class Children {
       Outcome.ChildEnded known = cachedOutcome;
       if (known == null) {
         try {
-          known = awaitEnd(id);
+          known = (Outcome.ChildEnded) awaitEnd(id, RunHead.NEVER);
         } catch (WorkflowCancelledException cancelled) {
           // The children must not keep working while the branch compensates.
           if (context.branch().cancellation().hasObservedCancel(ForkJoin.LOST_RACE_REASON)) {
@@ -450,7 +509,7 @@ final class Children {
 
     @Override
     public void cancel(String reason) {
-      senderTo(id).cancel(reason);
+      Children.this.cancel(id, reason);
       openInCleanup.remove(id);
     }
 

@@ -5,6 +5,7 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Ending;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.MarkerAnswers;
@@ -40,6 +41,7 @@ final class CooperativeFork<T extends @Nullable Object> {
 
   private long position;
   private int atOnce;
+  private int succeeded;
   private boolean cancelled;
 
   /** Whether a cancellation has ended a branch of an {@code any}. */
@@ -81,9 +83,20 @@ final class CooperativeFork<T extends @Nullable Object> {
       throw discarded;
     } catch (Throwable thrown) {
       // A signal handler has failed. Rethrow only after all branches have ended.
+      boolean returnsFirst =
+          thrown instanceof ContinueAsNew && context.has(EditionFeature.CONTINUATIONS_COMPENSATE);
+      if (returnsFirst) {
+        parent.handlerFailures().addHandlerFailure(thrown);
+      }
       cancelOpenBranches(ForkJoin.HANDLER_FAILED_REASON);
       context.waits().awaitCancelled(open::isEmpty);
-      throw thrown;
+      if (!returnsFirst) {
+        throw thrown;
+      }
+      // The code gets complete results, because it may register their compensation afterwards.
+      if (join != Outcome.Join.ALL || succeeded < branchBodies.size()) {
+        HandlerBranches.throwHandlerFailure(parent, false);
+      }
     }
     if (parent.journal().replayNext(new Operation.Join(decidedBy)) == null) {
       parent.journal().produce(new Outcome.Joined(decidedBy));
@@ -167,6 +180,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     Throwable thrown = null;
     try {
       values.set(index, context.handlers().<T>runAndFinishHandlers(branchBodies.get(index)));
+      succeeded++;
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable failed) {

@@ -293,6 +293,11 @@ final class EffectAttempt<T extends @Nullable Object> {
       }
       branch.handlerFailures().addHandlerFailure(continuation);
     }
+    if (done.result() instanceof Result.Value
+        && !branch.scope().belongsToHandler()
+        && context.incarnation.handlerGate().isPreempting()) {
+      branch.sagas().onStepOvertaken(options.name());
+    }
     context.lastTurn().onResumed(branch);
     return done.result();
   }

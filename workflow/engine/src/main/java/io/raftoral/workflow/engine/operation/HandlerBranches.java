@@ -192,6 +192,13 @@ final class HandlerBranches {
       }
       if (thrown instanceof ContinueAsNew) {
         throwHandlerFailure(branch, true);
+      } else if (ending == Ending.FAILED
+          && branch.handlerFailures().hasPendingContinuation()
+          && context.warnsOfUnaccountedSteps()) {
+        context.warn(
+            RunWarning.UNHANDLED_MESSAGE,
+            "a handler had called continueAsNew, but the main code failed first, so no further run was started;"
+                + " fix the failure, and restart the run");
       }
       throw thrown;
     }

@@ -369,7 +369,8 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                   HandlerBranches.throwHandlerFailure(branch, true);
                 }
                 return result;
-              });
+              },
+              ids -> children().endBeforeCompensation(ids));
     } catch (Exception failed) {
       inheritedKeys.dropOvertaken(branch);
       throw failed;

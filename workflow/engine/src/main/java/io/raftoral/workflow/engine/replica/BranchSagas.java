@@ -9,7 +9,9 @@ import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,16 +90,18 @@ public final class BranchSagas {
    * Runs the steps of a saga, and its compensations if they fail. The saga needs no journal entry
    * of its own: replay registers the compensations again, and they perform operations like any
    * other code.
+   *
+   * @param endChildren ends the saga's open children, whose IDs are among those that it receives
    */
-  public <T extends @Nullable Object, E extends Exception> T runSaga(Saga.Steps<T, E> steps)
-      throws E {
+  public <T extends @Nullable Object, E extends Exception> T runSaga(
+      Saga.Steps<T, E> steps, Consumer<Collection<String>> endChildren) throws E {
     ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
     branch.incarnation().openSaga(branch);
     UnsettledSteps outer = sagaSteps;
     UnsettledSteps own = new UnsettledSteps();
     sagaSteps = own;
+    String saga = location();
     try {
-      String saga = location();
       T result =
           steps.run(
               code -> {
@@ -121,7 +125,18 @@ public final class BranchSagas {
       if (ending.isFailure()) {
         suspendIfListed(failed);
       }
-      warnAboutUnsettled(own, !compensations.isEmpty());
+      if (compensations.isEmpty() || !host.info().has(EditionFeature.SAGAS_END_CHILDREN)) {
+        warnAboutUnsettled(own, !compensations.isEmpty());
+      } else {
+        own.markCompensated();
+        // As a compensation, this is shielded, and a restart does not take it for progress.
+        Saga.Compensation first =
+            () -> {
+              endChildren.accept(own.children());
+              warnAboutUnsettled(own, true);
+            };
+        compensations.push(marked(first, saga, compensations.size()));
+      }
       // Cancellation is deferred until compensation has finished.
       compensationDepth++;
       branch.cancellation().enterShield();
@@ -137,6 +152,10 @@ public final class BranchSagas {
       throw failed;
     } finally {
       sagaSteps = outer;
+      String overtaken = own.overtakenStep();
+      if (overtaken != null) {
+        warnOvertaken(overtaken);
+      }
       own.moveTo(unsettledSteps());
       branch.incarnation().closeSaga();
     }
@@ -188,7 +207,9 @@ public final class BranchSagas {
               "the saga compensated while its child \""
                   + child
                   + "\" was still open, so the child's steps may take effect afterwards; check their outcome."
-                  + " To wait for several children, await their results in Workflow.all");
+                  + (host.info().has(EditionFeature.SAGAS_END_CHILDREN)
+                      ? " The saga had cancelled the child, but did not wait any longer"
+                      : " Edition 3 waits for the child"));
     }
   }
 
@@ -216,6 +237,28 @@ public final class BranchSagas {
       sagaSteps.addSucceeded(step, isLate);
     } else if (isLate) {
       lateStep = step;
+    }
+  }
+
+  /** Records that a handler has continued as new before the code could use a step's result. */
+  public void onStepOvertaken(String step) {
+    if (sagaSteps == null) {
+      warnOvertaken(step);
+    } else if (!isPartOfCompensation()) {
+      sagaSteps.setOvertakenStep(step);
+    }
+  }
+
+  private void warnOvertaken(String step) {
+    if (branch.incarnation().isAlive()) {
+      branch
+          .incarnation()
+          .warn(
+              RunWarning.OUTCOME_UNKNOWN,
+              "step "
+                  + step
+                  + " succeeded after a handler had called continueAsNew, so the next run's input does not reflect it;"
+                  + " check whether it must be undone. Let the handler set a flag, and continue as new in the entry method");
     }
   }
 

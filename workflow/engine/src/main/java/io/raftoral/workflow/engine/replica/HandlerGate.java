@@ -72,6 +72,13 @@ public final class HandlerGate {
         && !branch.cancellation().hasObservedCancel();
   }
 
+  /** Whether a handler has fixed the next run's input, and the main code has yet to learn of it. */
+  public boolean isPreempting() {
+    Branch unwound = unwinding;
+    return unwound != null
+        && (unwound.scope().isHandler() || unwound.handlerFailures().hasPendingContinuation());
+  }
+
   /** Called when code fixes the next run's input. Returns how many handlers that reflects. */
   public long onContinue(Branch caller) {
     BranchScope scope = caller.scope();

@@ -4,6 +4,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import java.util.Collection;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,6 +31,11 @@ public final class UnsettledSteps {
 
   /** The last side effect that has succeeded after a cancellation, or null. */
   private volatile @Nullable String lateStep;
+
+  /** The last side effect that a handler's continuation has overtaken, unless it is undone. */
+  private volatile @Nullable String overtakenStep;
+
+  private volatile boolean endsWithCompensation;
 
   /** Adds a side effect whose attempt was cut short by a cancellation. */
   public void addInterrupted(String step, boolean finishesOnCancel) {
@@ -68,6 +74,7 @@ public final class UnsettledSteps {
   /** Counts a side effect that has succeeded, possibly after a cancellation. */
   public void addSucceeded(String step, boolean isLate) {
     surplusSteps.incrementAndGet();
+    endsWithCompensation = false;
     if (isLate) {
       lateStep = step;
     }
@@ -76,6 +83,22 @@ public final class UnsettledSteps {
   void addCompensation() {
     surplusSteps.decrementAndGet();
     hasCompensations = true;
+    endsWithCompensation = true;
+  }
+
+  void setOvertakenStep(String step) {
+    overtakenStep = step;
+  }
+
+  @Nullable String overtakenStep() {
+    return overtakenStep;
+  }
+
+  /** Called if the saga compensates, which probably undoes its last step too. */
+  void markCompensated() {
+    if (endsWithCompensation || surplusSteps.get() <= 0) {
+      overtakenStep = null;
+    }
   }
 
   /**
@@ -166,6 +189,10 @@ public final class UnsettledSteps {
   /** Returns a child that is still open, or null. Reads the store. */
   @Nullable String findOpenChild(StateReader reader) {
     return children.stream().filter(id -> isOpen(reader, id)).findFirst().orElse(null);
+  }
+
+  Collection<String> children() {
+    return children;
   }
 
   void forgetChildren() {
