@@ -18,7 +18,6 @@
         <exclude>org.openjdk.jmh:*</exclude>
         <exclude>net.sf.jopt-simple:*</exclude>
         <exclude>org.apache.commons:commons-math3</exclude>
-        <exclude>org.hdrhistogram:*</exclude>
         <exclude>io.micrometer:*</exclude>
         <exclude>io.prometheus:*</exclude>
       </excludes>

@@ -167,6 +167,7 @@ class ModuleDirectionTest {
             "java..",
             "javax..",
             "com.google.protobuf..",
+            "org.HdrHistogram..",
             "org.bouncycastle..",
             "org.jspecify..",
             "org.slf4j..",

@@ -24,6 +24,7 @@ public final class ClientCommands {
         .addSubcommand(new QueryCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new EndCommand.Cancel(screen, new ConnectionOptions(environment)))
         .addSubcommand(new EndCommand.Terminate(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new LoadCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new DescribeCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ListCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new HistoryCommand(screen, new ConnectionOptions(environment)))

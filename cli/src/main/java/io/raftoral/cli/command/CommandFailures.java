@@ -150,7 +150,7 @@ public final class CommandFailures {
     return parent == null ? "" : path(parent) + " " + command.getCommandName();
   }
 
-  private static String oneLine(@Nullable String message) {
+  static String oneLine(@Nullable String message) {
     return String.valueOf(message).strip().replaceAll("\\s*[\\r\\n]+\\s*", "; ");
   }
 }

@@ -101,7 +101,7 @@ final class Json {
    *
    * @throws UsageException if it is not
    */
-  private static void check(String what, String json) {
+  static void check(String what, String json) {
     try {
       if (JsonMapper.shared().readTree(json).isMissingNode()) {
         throw new UsageException(what + " is empty; expected JSON");

@@ -58,7 +58,7 @@ public final class TextInput {
    * Detects the charset from the byte-order mark or, for UTF-16, from a zero byte in the first
    * character.
    */
-  private static Charset charset(byte[] bytes) {
+  public static Charset charset(byte[] bytes) {
     if (bytes.length < 2) {
       return StandardCharsets.UTF_8;
     }

@@ -1,0 +1,88 @@
+package io.raftoral.cli.command;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.cli.command.JsonLines.Line;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class JsonLinesTest {
+  @TempDir private Path directory;
+
+  private String file(String text, Charset charset) throws IOException {
+    return "@" + Files.writeString(directory.resolve("inputs.jsonl"), text, charset);
+  }
+
+  @Test
+  void valuesRepeatAsSpelledWithTheirLineNumbersInEveryEncoding() throws IOException {
+    List<String> values = List.of("1.50", "{\"a\": \"é😀\u2028\"}", '"' + "x".repeat(9_000) + '"');
+    for (int seed = 0; seed < 100; seed++) {
+      Random random = new Random(seed);
+      String newline = random.nextBoolean() ? "\n" : "\r\n";
+      List<String> lines = new ArrayList<>();
+      List<Line> expected = new ArrayList<>();
+      while (expected.isEmpty() || random.nextInt(5) > 0) {
+        if (random.nextInt(3) == 0) {
+          lines.add(" ".repeat(random.nextInt(2)));
+        } else {
+          lines.add(values.get(random.nextInt(values.size())));
+          expected.add(new Line(lines.size(), lines.getLast()));
+        }
+      }
+      String text =
+          "\ufeff".repeat(random.nextInt(2))
+              + String.join(newline, lines)
+              + newline.repeat(random.nextInt(2));
+      Charset charset = List.of(UTF_8, UTF_16LE, UTF_16BE).get(random.nextInt(3));
+      try (JsonLines inputs = new JsonLines(file(text, charset))) {
+        for (int i = 0; i < 3 * expected.size(); i++) {
+          assertThat(inputs.next())
+              .as("seed %d", seed)
+              .isEqualTo(expected.get(i % expected.size()));
+        }
+      }
+    }
+  }
+
+  @Test
+  void aBadLineIsReportedWithItsNumber() {
+    assertThatThrownBy(() -> new JsonLines("1\n\n{\n2"))
+        .hasMessageContaining("line 3 is not valid");
+    assertThatThrownBy(() -> new JsonLines("1\n2 3")).hasMessageContaining("line 2 is not valid");
+    assertThatThrownBy(() -> new JsonLines(file("1\n\"é\"\n", ISO_8859_1)))
+        .hasMessageContaining("line 2 is not text");
+  }
+
+  @Test
+  void onlyALineIsLimitedInSize() throws IOException {
+    String line = " ".repeat(JsonLines.MAX_BYTES / 8);
+    try (JsonLines inputs = new JsonLines(file((line + "\n").repeat(9) + "7", UTF_8))) {
+      assertThat(inputs.next()).isEqualTo(new Line(10, "7"));
+    }
+    assertThatThrownBy(() -> new JsonLines(file("1\n" + line.repeat(9), UTF_8)))
+        .hasMessageContaining("line 2 is longer than 16 MiB");
+  }
+
+  @Test
+  void aSourceWithoutValuesIsRejected() throws IOException {
+    assertThatThrownBy(() -> new JsonLines(" \n")).hasMessageContaining("is empty");
+    assertThatThrownBy(() -> new JsonLines("@" + directory.resolve("missing")))
+        .hasMessageContaining("cannot read");
+    try (JsonLines inputs = new JsonLines(file("1", UTF_8))) {
+      var _ = file("", UTF_8);
+      assertThatThrownBy(inputs::next).hasMessageContaining("emptied");
+    }
+  }
+}
