@@ -1,6 +1,8 @@
 package io.raftoral.benchmarks.checkpoint;
 
 import io.raftoral.benchmarks.cluster.AssigningWorkflows;
+import io.raftoral.benchmarks.cluster.AssigningWorkflows.Api;
+import io.raftoral.benchmarks.cluster.CheckpointWorkflow;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.Standby;
@@ -28,9 +30,9 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 import org.openjdk.jmh.infra.ThreadParams;
 
 /**
- * Checkpoint throughput and latency: {@code ReplicatedVar.set} in workflows on three nodes in this
- * JVM, with the production engine, transport and stores. An assignment counts when a majority has
- * synced it and the active node has applied it.
+ * Checkpoint throughput and latency: assignments and side effects on three nodes in this JVM, with
+ * the production engine, transport and stores. A checkpoint counts when a majority has synced it
+ * and the active node has applied it.
  *
  * <p>JMH's threads are virtual, like those of workflows: handing over between them takes
  * microseconds.
@@ -79,7 +81,7 @@ public class CheckpointBenchmark {
     private @Nullable Path directory;
     private @Nullable AssigningWorkflows workflows;
 
-    final void start(int callers, int batch) throws IOException, InterruptedException {
+    final void start(Api api, int callers, int batch) throws IOException, InterruptedException {
       boolean inMemory = store.equals("memory");
       LogStoreType log = inMemory ? LogStoreType.SEGMENTS : LogStoreType.named(store);
       Path created = inMemory ? ScratchDirectories.createInMemory() : ScratchDirectories.create();
@@ -93,7 +95,7 @@ public class CheckpointBenchmark {
       try {
         workflows =
             AssigningWorkflows.start(
-                created, log, standby, concurrency, callers, valueBytes, batch);
+                created, log, standby, api, concurrency, callers, valueBytes, batch);
       } finally {
         // JMH skips the teardown if the setup fails.
         if (workflows == null) {
@@ -104,6 +106,12 @@ public class CheckpointBenchmark {
 
     final AssigningWorkflows workflows() {
       return Objects.requireNonNull(workflows, "the cluster was not started");
+    }
+
+    /** Discards the commits made between iterations. */
+    @Setup(Level.Iteration)
+    public void begin() {
+      workflows().discardCheckpoints();
     }
 
     @TearDown
@@ -121,13 +129,41 @@ public class CheckpointBenchmark {
   public static class Streaming extends Cluster {
     @Setup
     public void start() throws IOException, InterruptedException {
-      start(0, BATCH);
+      start(Api.EDITION_1, 0, BATCH);
     }
+  }
 
-    /** Discards the commits made between iterations. */
-    @Setup(Level.Iteration)
-    public void begin() {
-      workflows().discardBatches();
+  /** Edition 3 workflows that assign a replicated field. */
+  public static class Writing extends Cluster {
+    /** An {@code ANNOTATED} class, or its counterpart on the {@code PLAIN} API. */
+    @Param("ANNOTATED")
+    public Api api = Api.ANNOTATED;
+
+    /** The number of assignments per commit. */
+    @Param("100")
+    public int batch;
+
+    @Setup
+    public void start() throws IOException, InterruptedException {
+      if (batch < 1 || batch > 10_000) {
+        throw new IllegalArgumentException("batch must be 1 to 10000, but is " + batch);
+      }
+      start(api, 0, batch);
+    }
+  }
+
+  /** Edition 3 workflows that call side effects. */
+  public static class Calling extends Cluster {
+    /** An {@code ANNOTATED} class, or its counterpart on the {@code PLAIN} API. */
+    @Param("ANNOTATED")
+    public Api api = Api.ANNOTATED;
+
+    @Setup
+    public void start() throws IOException, InterruptedException {
+      if (api == Api.EDITION_1) {
+        throw new IllegalArgumentException("api must be ANNOTATED or PLAIN for side effects");
+      }
+      start(api, 0, CheckpointWorkflow.SIDE_EFFECTS);
     }
   }
 
@@ -137,7 +173,7 @@ public class CheckpointBenchmark {
   public static class Waiting extends Cluster {
     @Setup
     public void start(BenchmarkParams benchmark) throws IOException, InterruptedException {
-      start(benchmark.getThreads(), 1);
+      start(Api.EDITION_1, benchmark.getThreads(), 1);
     }
   }
 
@@ -163,13 +199,29 @@ public class CheckpointBenchmark {
     }
   }
 
-  /** Committed assignments per second, across all workflows. */
+  /** Committed assignments to a replicated field per second, across all workflows. */
+  @Benchmark
+  @BenchmarkMode(Mode.Throughput)
+  @OutputTimeUnit(TimeUnit.SECONDS)
+  public void fieldWrite(Writing cluster) throws InterruptedException {
+    cluster.workflows().awaitCheckpoints(1);
+  }
+
+  /** Committed side effects per second, each of which takes and returns a value. */
+  @Benchmark
+  @BenchmarkMode(Mode.Throughput)
+  @OutputTimeUnit(TimeUnit.SECONDS)
+  public void sideEffect(Calling cluster) throws InterruptedException {
+    cluster.workflows().awaitCheckpoints(1);
+  }
+
+  /** Committed calls of {@code ReplicatedVar.set} per second in edition 1, across all workflows. */
   @Benchmark
   @BenchmarkMode(Mode.Throughput)
   @OutputTimeUnit(TimeUnit.SECONDS)
   @OperationsPerInvocation(BATCH)
   public void assign(Streaming cluster, Log log) throws InterruptedException {
-    cluster.workflows().awaitBatch();
+    cluster.workflows().awaitCheckpoints(BATCH);
   }
 
   /**

@@ -23,18 +23,20 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Endless workflows that assign a replicated variable, on three durable nodes in this JVM. {@code
- * set} is asynchronous, so assignments count only after the next {@code commit}.
+ * Endless workflows that make checkpoints, on three durable nodes in this JVM. An assignment is
+ * asynchronous, so it counts only after the next {@code commit}.
  *
  * <p>A <i>caller</i> is a benchmark thread that measures latency. Each caller has its own workflow,
  * which assigns only during {@link #assign}. The other workflows never pause.
  */
 public final class AssigningWorkflows implements AutoCloseable {
+  static final String TYPE = "assigning";
+
   private static final int NODES = 3;
   private static final String ID = "run";
 
   /** The journal length at which a workflow continues as new. */
-  private static final int MAX_JOURNAL_LENGTH = 10_000;
+  static final int MAX_JOURNAL_LENGTH = 10_000;
 
   private static final Duration RETENTION = Duration.ofSeconds(2);
 
@@ -45,7 +47,17 @@ public final class AssigningWorkflows implements AutoCloseable {
   private final SampleOrders values;
   private final int batch;
   private final Map<String, Handshake> handshakes;
-  private final Semaphore batches = new Semaphore(0);
+  private final Semaphore checkpoints = new Semaphore(0);
+
+  /** How the workflows are written. */
+  public enum Api {
+    /** {@link CheckpointWorkflow}. */
+    ANNOTATED,
+    /** Its counterpart on the plain API, in the same edition. */
+    PLAIN,
+    /** Assignments on the plain API in edition 1. Only this variant supports callers. */
+    EDITION_1
+  }
 
   /** Synchronizes a caller with its workflow. */
   private record Handshake(Semaphore requested, Semaphore committed) {}
@@ -55,12 +67,13 @@ public final class AssigningWorkflows implements AutoCloseable {
    *
    * @param callers the number of threads that call {@link #assign}
    * @param valueBytes the JSON size of each value
-   * @param batch the number of assignments per commit
+   * @param batch the number of assignments per commit, or {@link CheckpointWorkflow#SIDE_EFFECTS}
    */
   public static AssigningWorkflows start(
       Path directory,
       LogStoreType log,
       Standby standby,
+      Api api,
       int workflows,
       int callers,
       int valueBytes,
@@ -80,11 +93,11 @@ public final class AssigningWorkflows implements AutoCloseable {
       throw new IllegalArgumentException("valueBytes must be 2 to 1048576, but is " + valueBytes);
     }
     AssigningWorkflows started =
-        new AssigningWorkflows(directory, log, standby, callers, valueBytes, batch);
+        new AssigningWorkflows(directory, log, standby, api, callers, valueBytes, batch);
     boolean complete = false;
     try {
       new BulkStarter<>(started.cluster.client(), started.type(() -> false), count -> {})
-          .start(ID, workflows, 0);
+          .start(ID, workflows, batch);
       complete = true;
       return started;
     } finally {
@@ -95,7 +108,13 @@ public final class AssigningWorkflows implements AutoCloseable {
   }
 
   private AssigningWorkflows(
-      Path directory, LogStoreType log, Standby standby, int callers, int valueBytes, int batch) {
+      Path directory,
+      LogStoreType log,
+      Standby standby,
+      Api api,
+      int callers,
+      int valueBytes,
+      int batch) {
     this.batch = batch;
     values = new SampleOrders(valueBytes);
     handshakes =
@@ -109,7 +128,7 @@ public final class AssigningWorkflows implements AutoCloseable {
             NODES,
             ELECTION_TIMEOUT,
             directory,
-            active -> List.of(type(active).withEdition(1).withStandby(standby)),
+            active -> List.of(type(api, active).withStandby(standby)),
             node -> node.retention(RETENTION).logStore(log));
   }
 
@@ -117,13 +136,18 @@ public final class AssigningWorkflows implements AutoCloseable {
     return ID + "-" + number;
   }
 
+  private WorkflowType<?, ?> type(Api api, BooleanSupplier active) {
+    var meter = new CheckpointWorkflow.Meter(values, active, checkpoints);
+    return switch (api) {
+      case ANNOTATED -> WorkflowType.of(CheckpointWorkflow.class, meter);
+      case PLAIN -> CheckpointWorkflow.plain(meter);
+      case EDITION_1 -> type(active).withEdition(1);
+    };
+  }
+
   private WorkflowType<Integer, Integer> type(BooleanSupplier active) {
     return WorkflowType.of(
-        "assigning",
-        1,
-        Integer.class,
-        Integer.class,
-        (context, input) -> run(context, input, active));
+        TYPE, 1, Integer.class, Integer.class, (context, input) -> run(context, input, active));
   }
 
   /** Only the leader's replica waits for callers. The others wait for the journal. */
@@ -146,20 +170,20 @@ public final class AssigningWorkflows implements AutoCloseable {
       }
       context.commit();
       if (isLeader) {
-        (handshake == null ? batches : handshake.committed()).release();
+        (handshake == null ? checkpoints : handshake.committed()).release(batch);
       }
     }
     return context.continueAsNew(input);
   }
 
-  /** Waits for one more committed batch of the workflows that have no caller. */
-  public void awaitBatch() throws InterruptedException {
-    await(batches);
+  /** Waits for more committed checkpoints of the workflows that have no caller. */
+  public void awaitCheckpoints(int count) throws InterruptedException {
+    await(checkpoints, count);
   }
 
-  /** Discards the batches committed so far. */
-  public void discardBatches() {
-    batches.drainPermits();
+  /** Discards the checkpoints committed so far. */
+  public void discardCheckpoints() {
+    checkpoints.drainPermits();
   }
 
   /** Lets the workflow of {@code caller} (from 0) assign a batch, and waits for the commit. */
@@ -170,11 +194,11 @@ public final class AssigningWorkflows implements AutoCloseable {
           "there are " + handshakes.size() + " callers, none of them number " + caller);
     }
     handshake.requested().release();
-    await(handshake.committed());
+    await(handshake.committed(), batch);
   }
 
-  private static void await(Semaphore commit) throws InterruptedException {
-    if (!commit.tryAcquire(STUCK_SECONDS, TimeUnit.SECONDS)) {
+  private static void await(Semaphore commit, int count) throws InterruptedException {
+    if (!commit.tryAcquire(count, STUCK_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalStateException(
           "nothing was committed for " + STUCK_SECONDS + " s, so there is no result");
     }

@@ -55,6 +55,8 @@ import tools.jackson.databind.node.ObjectNode;
       "  ./raftoral bench compare --from figures.jsonl --chart chart.svg",
     })
 final class CompareCommand extends MeasuringCommand {
+  /** The manual's flags for a short warm-up on few cores. */
+  private static final String SMALL_MACHINE_FLAGS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 
   @Option(
       names = "--only",
@@ -240,21 +242,14 @@ final class CompareCommand extends MeasuringCommand {
     for (int round = 1; round <= rounds; round++) {
       for (SystemSetup system : systems) {
         reporter.trialStarted(round, system);
-        TrialPlan plan =
-            new TrialPlan(
-                "" + rate,
-                true,
-                freshDirectory().toAbsolutePath(),
-                valueBytes,
-                5,
-                false,
-                prewarmSeconds,
-                maxWarmSeconds,
-                warmSeconds,
-                seconds,
-                64);
         try {
-          for (String line : trials.runReplicated(system, plan)) {
+          if (prewarmSeconds > 0) {
+            TrialPlan cold = replicatedPlan(ReplicatedTrial.COLD_ONLY);
+            for (String line : trials.runReplicated(system, cold, SMALL_MACHINE_FLAGS)) {
+              print(system.title() + " with " + SMALL_MACHINE_FLAGS + ": " + line);
+            }
+          }
+          for (String line : trials.runReplicated(system, replicatedPlan("" + rate), "")) {
             Optional<ObjectNode> window = ReplicatedReport.parse(system, line);
             if (window.isPresent()) {
               report.add(window.get());
@@ -269,6 +264,21 @@ final class CompareCommand extends MeasuringCommand {
       }
       Collections.rotate(systems, -1);
     }
+  }
+
+  private TrialPlan replicatedPlan(String variant) throws IOException {
+    return new TrialPlan(
+        variant,
+        true,
+        freshDirectory().toAbsolutePath(),
+        valueBytes,
+        5,
+        false,
+        prewarmSeconds,
+        maxWarmSeconds,
+        warmSeconds,
+        seconds,
+        64);
   }
 
   private static Path root() {

@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Measures a {@link ReplicatedSystem}: throughput in a closed loop, then latency in an open loop,
  * with and without faults. Runs on the router of its parent's network. The plan's variant is the
- * open loop's rate.
+ * open loop's rate, or {@link #COLD_ONLY}.
  */
 public final class ReplicatedTrial implements Workload {
   /** The three systems. */
@@ -29,6 +29,9 @@ public final class ReplicatedTrial implements Workload {
           setup("Raftoral", "compare.ReplicatedRaftoral"),
           setup("Restate", "peers.restate.ReplicatedRestate"),
           setup("DBOS", "peers.dbos.ReplicatedDbos"));
+
+  /** The variant that measures only the throughput directly after startup. */
+  public static final String COLD_ONLY = "cold";
 
   static final String CLOSED_LOOP = " callers";
   private static final int ONE_WAY_MS = 1;
@@ -68,6 +71,13 @@ public final class ReplicatedTrial implements Workload {
           network.delayLinks(1, ONE_WAY_MS, plan.directory());
           network.delayLinks(2, ONE_WAY_MS, plan.directory());
           try (var trial = new ReplicatedTrial(factory.start(plan.directory(), network))) {
+            if (plan.variant().equals(COLD_ONLY)) {
+              trial.awaitHealthy();
+              double perSecond =
+                  trial.run(plan.outstanding(), 0, plan.prewarmSeconds()).perSecond();
+              System.out.printf(Locale.ROOT, "%.0f orders/s when cold%n", perSecond);
+              return plan;
+            }
             trial.measureThroughput(plan);
             trial.measureLatency(
                 Integer.parseInt(plan.variant()), Duration.ofSeconds((long) plan.seconds()));

@@ -59,11 +59,19 @@ public final class TrialProcess {
     return Figures.parse(output.stream().filter(Figures::isLine).findFirst().orElseThrow());
   }
 
-  /** Runs a {@link ReplicatedTrial} in a new network, and returns the lines that it printed. */
-  public List<String> runReplicated(SystemSetup system, TrialPlan plan)
+  /**
+   * Runs a {@link ReplicatedTrial} in a new network, and returns the lines that it printed.
+   *
+   * @param jvmFlags flags for the trial's JVM and for those that it starts; empty for none
+   */
+  public List<String> runReplicated(SystemSetup system, TrialPlan plan, String jvmFlags)
       throws IOException, InterruptedException, UnavailableException {
     try (PrivateNetwork network = PrivateNetwork.of(ReplicatedSystem.NODES.size())) {
-      return output(system, plan, network.routerLauncher(), ReplicatedTrial.maxSeconds(plan));
+      List<String> launcher = new ArrayList<>(network.routerLauncher());
+      if (!jvmFlags.isEmpty()) {
+        launcher.addAll(List.of("env", "JDK_JAVA_OPTIONS=" + jvmFlags));
+      }
+      return output(system, plan, launcher, ReplicatedTrial.maxSeconds(plan));
     }
   }
 

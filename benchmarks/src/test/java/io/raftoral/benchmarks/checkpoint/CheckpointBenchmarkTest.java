@@ -11,6 +11,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
@@ -82,12 +84,27 @@ class CheckpointBenchmarkTest {
     assertThat(result.getPrimaryResult().getStatistics().getMin()).isPositive();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "fieldWrite, ANNOTATED",
+    "fieldWrite, PLAIN",
+    "sideEffect, ANNOTATED",
+    "sideEffect, PLAIN"
+  })
+  void edition3CheckpointsAreCounted(String benchmark, String api) throws RunnerException {
+    RunResult result =
+        run(shortRun(benchmark).warmupIterations(0).param("concurrency", "2").param("api", api));
+    assertThat(result.getPrimaryResult().getScore()).isPositive();
+  }
+
   @Test
   void invalidParametersAreRejectedWithTheValidRange() {
     assertThatThrownBy(() -> run(shortRun("assign").param("concurrency", "0")))
         .hasStackTraceContaining("concurrency must be 1 to 10000, but is 0");
     assertThatThrownBy(() -> run(shortRun("assign").param("valueBytes", "1")))
         .hasStackTraceContaining("valueBytes must be 2");
+    assertThatThrownBy(() -> run(shortRun("fieldWrite").param("batch", "0")))
+        .hasStackTraceContaining("batch must be 1 to 10000, but is 0");
     assertThatThrownBy(() -> run(shortRun("assign").param("store", "paper")))
         .hasStackTraceContaining("unknown log store \"paper\"");
     assertThatThrownBy(() -> run(shortRun("assignAndCommit").param("concurrency", "1").threads(2)))
