@@ -6,12 +6,22 @@ import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
  * Registers a workflow class again in each process, if it has a {@link ProcessLocal} dependency.
  */
 final class ProcessTypes {
+  /** Whether a class has passed the lint, whose time and warnings every try would repeat. */
+  private static final ClassValue<AtomicBoolean> IS_LINTED =
+      new ClassValue<>() {
+        @Override
+        protected AtomicBoolean computeValue(Class<?> workflow) {
+          return new AtomicBoolean();
+        }
+      };
+
   /** By a registered type's code, which its copies share. */
   private final IdentityHashMap<Object, Function<SimRuntime, WorkflowType<?, ?>>> factories =
       new IdentityHashMap<>();
@@ -19,13 +29,12 @@ final class ProcessTypes {
   /** Checks a class, and returns the type that stands for it in all processes. */
   WorkflowType<?, ?> register(Class<?> workflow, Object[] dependencies) {
     Object[] given = dependencies.clone();
-    WorkflowType<?, ?> type = WorkflowType.of(workflow, resolve(given, ProcessLocal::create));
+    WorkflowType<?, ?> type = create(workflow, given, ProcessLocal::create);
     if (Arrays.stream(given).anyMatch(ProcessLocal.class::isInstance)) {
       factories.put(
           type.code(),
           process ->
-              new Calls()
-                  .type(workflow, true, LintPolicy.NONE, resolve(given, each -> each.in(process)))
+              create(workflow, given, each -> each.in(process))
                   .withRunsOn(WorkflowType.EVERY_NODE));
     }
     return type;
@@ -37,9 +46,16 @@ final class ProcessTypes {
     return factory == null ? registered : factory.apply(process);
   }
 
-  private static Object[] resolve(Object[] given, Function<ProcessLocal<?>, Object> instance) {
-    return Arrays.stream(given)
-        .map(each -> each instanceof ProcessLocal<?> local ? instance.apply(local) : each)
-        .toArray();
+  private static WorkflowType<?, ?> create(
+      Class<?> workflow, Object[] given, Function<ProcessLocal<?>, Object> instance) {
+    Object[] dependencies =
+        Arrays.stream(given)
+            .map(each -> each instanceof ProcessLocal<?> local ? instance.apply(local) : each)
+            .toArray();
+    AtomicBoolean isLinted = IS_LINTED.get(workflow);
+    LintPolicy lint = isLinted.get() ? LintPolicy.NONE : LintPolicy.DEFAULT;
+    WorkflowType<?, ?> type = new Calls().type(workflow, true, lint, dependencies);
+    isLinted.set(true);
+    return type;
   }
 }

@@ -3,6 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -48,7 +49,11 @@ final class HandedOverThreads implements EngineThreads {
   @Override
   public EngineRuntime.EngineThread spawn(String name, Runnable body) {
     BatonThread thread = new BatonThread();
-    thread.thread = Thread.ofVirtual().name(name).start(() -> thread.runBody(body));
+    // The JDK retains a thread that is started directly until it ends, which those of a dead
+    // process never do. It holds an executor, and thereby its threads, only weakly.
+    Executors.newThreadPerTaskExecutor(
+            task -> thread.thread = Thread.ofVirtual().name(name).unstarted(task))
+        .execute(() -> thread.runBody(body));
     turns.soon(thread);
     return thread;
   }
