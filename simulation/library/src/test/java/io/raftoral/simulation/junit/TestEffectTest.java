@@ -32,6 +32,16 @@ class TestEffectTest {
   }
 
   @Test
+  void aRepeatedCallKeepsTheIdempotencyKeyAndTheProgress() {
+    TestEffect effect = TestEffect.of("w");
+    String key = effect.call(Workflow::idempotencyKey);
+    effect.run(() -> Workflow.progress().report(7));
+
+    assertThat(effect.call(Workflow::idempotencyKey)).isEqualTo(key);
+    assertThat(effect.call(() -> Workflow.progress().last(Long.class))).contains(7L);
+  }
+
+  @Test
   void aRetryHasANewIdempotencyKeyAndKeepsProgressAndCounters() {
     TestEffect first = TestEffect.of("w");
     first.run(() -> Workflow.progress().report(7));
