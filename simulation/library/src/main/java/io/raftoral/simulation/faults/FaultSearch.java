@@ -6,6 +6,7 @@ import io.raftoral.simulation.faults.PlannedFault.Trigger;
 import io.raftoral.simulation.world.SimRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -24,7 +25,27 @@ public final class FaultSearch {
         faults.add(fault(action(kind, random), random));
       }
     }
-    return new FaultList(random.nextInt(1_000), faults);
+    int order = random.nextInt(1_000);
+    if (faults.stream().noneMatch(each -> each.action().kind() == Kind.CALL)
+        && random.chance(0.8)) {
+      faults.addAll(outage(random));
+    }
+    return new FaultList(order, faults);
+  }
+
+  /** Fails a call three times in a row, which independent faults almost never do. */
+  private static List<PlannedFault> outage(SimRandom random) {
+    Action first = random.pick(Action.LOSE_REPLY, Action.LOSE_REPLY, Action.DELAY, Action.FAIL);
+    Action later = random.pick(first, first, Action.FAIL);
+    int site = 1 + random.nextInt(random.pick(2, 3, 4, 6));
+    return IntStream.rangeClosed(1, 3)
+        .mapToObj(
+            occurrence -> {
+              Action action = occurrence == 1 ? first : later;
+              return new PlannedFault(
+                  action, action == Action.DELAY ? 330_000 : 0, Trigger.AT_CALL, site, occurrence);
+            })
+        .toList();
   }
 
   private static long count(Kind kind, SimRandom random) {

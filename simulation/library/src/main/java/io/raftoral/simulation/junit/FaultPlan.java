@@ -40,14 +40,14 @@ import org.jspecify.annotations.Nullable;
  *   <dt>{@code snapshot}
  *   <dd>A follower is down, catches up from a snapshot, and is asked to lead.
  *   <dt>{@code call}
- *   <dd>A {@link SimulatedCall} is delayed by up to six minutes, cannot connect, or loses its
- *       reply.
+ *   <dd>A {@link SimulatedCall} is delayed by up to six minutes (15 seconds in a task), cannot
+ *       connect, or loses its reply.
  *   <dt>{@code client}
  *   <dd>A call of {@link VirtualCluster#client()} is refused, or has an unknown outcome.
  * </dl>
  *
- * <p>Node faults end within seconds. The last two kinds together strike at most three calls, and at
- * most two calls of one step. Instances are immutable.
+ * <p>Node faults end within seconds. The last two kinds together strike at most three calls. That
+ * can exhaust a retry policy of three attempts, but never a default one. Instances are immutable.
  *
  * @see SimulatedCluster.Builder#faults
  */

@@ -9,6 +9,7 @@ import io.raftoral.simulation.faults.PlannedFault.Action;
 import io.raftoral.simulation.faults.PlannedFault.Trigger;
 import io.raftoral.simulation.workflow.ExternalCalls;
 import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.simulation.world.World;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
@@ -20,8 +21,10 @@ import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +33,8 @@ final class PlanExecution {
   /** A client that tries four times always succeeds. */
   private static final int MAX_FAILED_CALLS = 3;
 
-  /** A step of an update handler has only three attempts. */
-  private static final int MAX_FAILED_CALLS_OF_A_STEP = 2;
+  /** By default, a step of an update handler has only three attempts. */
+  private static final int MAX_FAILED_CALLS_OF_A_STEP_IN_AN_UPDATE = 2;
 
   /** No time is skipped while a task runs, so a longer delay would be slow to simulate. */
   private static final long MAX_TASK_DELAY_MS = 15_000;
@@ -49,7 +52,7 @@ final class PlanExecution {
   private static final class StepCalls {
     @Nullable EffectContext execution;
     int inExecution;
-    int failed;
+    int faults;
   }
 
   private final FaultList plan;
@@ -60,6 +63,9 @@ final class PlanExecution {
 
   /** By operation key. */
   private final Map<String, StepCalls> stepCalls = new HashMap<>();
+
+  /** The request IDs of the updates that each workflow has received, and not answered. */
+  private final Map<String, Set<String>> openUpdates = new HashMap<>();
 
   /** The node faults that the current event has triggered. */
   private final List<Runnable> due = new ArrayList<>();
@@ -136,6 +142,11 @@ final class PlanExecution {
 
   /** Called when the first node has applied a journal entry. */
   void onCommit(String workflowId, Outcome outcome) {
+    if (outcome instanceof Outcome.Received message && message.entry().update()) {
+      openUpdatesOf(workflowId).add(message.entry().requestId());
+    } else if (outcome instanceof Outcome.Answered answer) {
+      openUpdatesOf(workflowId).remove(answer.requestId());
+    }
     String site =
         outcome.kind() + (outcome instanceof Outcome.EffectDone step ? " " + step.name() : "");
     String entry = (outcome.kind() + " " + outcome.name()).strip();
@@ -145,12 +156,20 @@ final class PlanExecution {
         "after " + workflowId + " committed \"" + entry + "\"");
   }
 
+  private Set<String> openUpdatesOf(String workflowId) {
+    return openUpdates.computeIfAbsent(workflowId, any -> new HashSet<>());
+  }
+
+  private static @Nullable EffectContext currentStep() {
+    return Current.EFFECT.isBound() ? Current.EFFECT.get() : SimWorker.currentTask();
+  }
+
   /** Decides what happens to the {@link SimulatedCall} that the current step or task makes. */
   ExternalCalls.Disturbance onCall(SimRuntime process) {
-    if (!Current.EFFECT.isBound()) {
+    EffectContext step = currentStep();
+    if (step == null) {
       return ExternalCalls.Disturbance.NONE;
     }
-    EffectContext step = Current.EFFECT.get();
     StepCalls calls = callsOf(step);
     calls.inExecution = step.equals(calls.execution) ? calls.inExecution + 1 : 1;
     calls.execution = step;
@@ -197,14 +216,16 @@ final class PlanExecution {
   private @Nullable PlannedFault chooseCallFault(List<PlannedFault> faults) {
     PlannedFault fault =
         faults.stream().filter(each -> !each.action().isNodeFault()).findFirst().orElse(null);
-    StepCalls calls = Current.EFFECT.isBound() ? callsOf(Current.EFFECT.get()) : new StepCalls();
-    if (fault == null
-        || failedCalls == MAX_FAILED_CALLS
-        || calls.failed == MAX_FAILED_CALLS_OF_A_STEP) {
+    if (fault == null || failedCalls == MAX_FAILED_CALLS) {
+      return null;
+    }
+    EffectContext step = currentStep();
+    if (step != null
+        && ++callsOf(step).faults > MAX_FAILED_CALLS_OF_A_STEP_IN_AN_UPDATE
+        && !openUpdatesOf(step.workflowId()).isEmpty()) {
       return null;
     }
     failedCalls++;
-    calls.failed++;
     return fault;
   }
 

@@ -117,7 +117,8 @@ public final class SimulatedCall {
           new SocketException("Connection reset: the simulated call lost its reply"));
     }
     if (failure != null) {
-      throw SimulatedCall.<RuntimeException>rethrow(failure);
+      // A Kotlin lambda may throw a checked exception.
+      throw VirtualCluster.<RuntimeException>rethrow(failure);
     }
     return reply.resultNow();
   }
@@ -129,10 +130,5 @@ public final class SimulatedCall {
     }
     EffectContext effect = Current.EFFECT.get();
     return () -> ScopedValue.where(Current.EFFECT, effect).call(request::get);
-  }
-
-  @SuppressWarnings("unchecked") // a Kotlin lambda may throw a checked exception
-  private static <E extends Throwable> RuntimeException rethrow(Throwable failure) throws E {
-    throw (E) failure;
   }
 }

@@ -70,15 +70,11 @@ public final class SimulatedCluster extends VirtualCluster
     return this;
   }
 
-  /**
-   * The requests and assertions of a test; see {@link Builder#run}.
-   *
-   * @param <E> the checked exception that the test may throw
-   */
+  /** The requests and assertions of a test; see {@link Builder#run}. */
   @FunctionalInterface
-  public interface Workload<E extends Exception> {
+  public interface Workload {
     /** Runs the test on an open cluster. */
-    void run(VirtualCluster cluster) throws E;
+    void run(VirtualCluster cluster) throws Exception;
   }
 
   /**
@@ -191,7 +187,8 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Opens a cluster, passes it to a test, and closes it.
+     * Opens a cluster, passes it to a test, and closes it. Without a plan, the test's exception
+     * propagates unchanged, even if it is checked.
      *
      * <p>Under a {@linkplain #faults plan}, Raftoral logs nothing. Calls of {@link
      * VirtualCluster#client()} and of its handles may fail, whereas {@code cluster.start} and its
@@ -201,7 +198,7 @@ public final class SimulatedCluster extends VirtualCluster
      *     and faults in order, and the path of an HTML timeline in {@code target/fault-timelines},
      *     or in Gradle's {@code build}. The test's own exception is the cause
      */
-    public <E extends Exception> void run(Workload<E> test) throws E {
+    public void run(Workload test) {
       new VirtualCluster(this).run(test);
     }
 

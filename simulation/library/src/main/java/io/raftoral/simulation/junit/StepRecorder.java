@@ -28,6 +28,11 @@ final class StepRecorder implements WorkflowInterceptor {
   /** The last position that any node has applied. Every node writes every entry. */
   private final Map<Journal, Long> positions = new HashMap<>();
 
+  /**
+   * The branches whose next timer is a step's backoff, which its next attempt shows well enough.
+   */
+  private final Set<Journal> backingOff = new HashSet<>();
+
   /** Takes a listener that receives each journal entry once, with its workflow ID. */
   StepRecorder(FaultTimeline timeline, BiConsumer<String, Outcome> onCommit) {
     this.timeline = timeline;
@@ -46,12 +51,19 @@ final class StepRecorder implements WorkflowInterceptor {
             + step.effect()
             + (isRepeated ? " executes again" : " executes")
             + (step.attempt() > 1 ? ", attempt " + step.attempt() : "")
-            + ", key "
-            + step.operationKey()
-            + (step.idempotencyKey().equals(step.operationKey())
-                ? ""
-                : ", but idempotencyKey() is " + step.idempotencyKey()));
+            + keysOf(step));
     return attempt.call();
+  }
+
+  /** Names the keys if they differ, because the step may send any of them. */
+  private static String keysOf(EffectContext step) {
+    String key = step.idempotencyKey();
+    if (!key.equals(step.attemptKey())) {
+      return ", idempotencyKey() " + key + ", attemptKey() " + step.attemptKey();
+    }
+    return key.equals(step.operationKey())
+        ? ", key " + key
+        : ", idempotencyKey() " + key + ", operationKey() " + step.operationKey();
   }
 
   void recordWritten(int node, StateKey key, byte[] value) {
@@ -65,7 +77,8 @@ final class StepRecorder implements WorkflowInterceptor {
               key.position(), value, 0, Long.MAX_VALUE, Integer.MAX_VALUE)) {
         if (entry.position() > positions.getOrDefault(journal, -1L)) {
           positions.put(journal, entry.position());
-          String text = describe(entry.outcome());
+          Journal branch = new Journal(key.run(), key.label() + entry.tag().branch().label());
+          String text = describe(entry.outcome(), branch);
           if (text != null) {
             timeline.add(node, EventType.COMMIT, workflowId + ": " + text);
           }
@@ -76,7 +89,12 @@ final class StepRecorder implements WorkflowInterceptor {
   }
 
   /** Returns null for the entries that would only lengthen a report. */
-  private static @Nullable String describe(Outcome outcome) {
+  private @Nullable String describe(Outcome outcome, Journal branch) {
+    if (outcome instanceof Outcome.EffectDone step
+        && step.handling() != null
+        && step.handling().allowsRetry()) {
+      backingOff.add(branch);
+    }
     return switch (outcome) {
       case Outcome.EffectDone step ->
           step.name()
@@ -86,7 +104,13 @@ final class StepRecorder implements WorkflowInterceptor {
                 case Result.Unknown unknown -> " has an unknown outcome";
               };
       case Outcome.Received message -> "receives " + message.kind() + " " + message.name();
-      case Outcome.Cancelled cancelled -> "receives its cancellation";
+      case Outcome.TimerFired timer -> backingOff.remove(branch) ? null : "a timer fires";
+      case Outcome.Cancelled cancelled -> {
+        backingOff.remove(branch);
+        yield (branch.branch().isEmpty() ? "" : "a branch ")
+            + "is cancelled: "
+            + cancelled.reason();
+      }
       case Outcome.ChildStarted child -> "starts child " + child.name();
       case Outcome.Ended end ->
           "ends as "

@@ -149,10 +149,12 @@ public class VirtualCluster implements AutoCloseable {
     session().startFaults();
   }
 
-  <E extends Exception> void run(SimulatedCluster.Workload<E> test) throws E {
+  void run(SimulatedCluster.Workload test) {
     if (settings.faults == null) {
       try (VirtualCluster cluster = open()) {
         test.run(cluster);
+      } catch (Exception failure) {
+        throw VirtualCluster.<RuntimeException>rethrow(failure);
       }
       return;
     }
@@ -167,13 +169,18 @@ public class VirtualCluster implements AutoCloseable {
       close();
     } catch (Exception | AssertionError failure) {
       if (isFailedAssumption(failure.getClass())) {
-        throw failure;
+        throw VirtualCluster.<RuntimeException>rethrow(failure);
       }
       throw FaultReport.explain(failure, plan, timeline);
     } finally {
       currentSession = null;
       unmute.run();
     }
+  }
+
+  @SuppressWarnings("unchecked") // the compiler's check of exceptions is bypassed on purpose
+  static <E extends Throwable> RuntimeException rethrow(Throwable failure) throws E {
+    throw (E) failure;
   }
 
   /** Whether an exception skips a test in JUnit, jqwik or TestNG. */

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Inserts a plan's crashes, power cuts and partitions between the requests of a workload. */
+/**
+ * Inserts a plan's crashes, power cuts and partitions between the requests of a workload. Users
+ * keep plans in regression tests, so a fault must always strike the same request and server.
+ */
 final class ServerFaults {
   /** Spreads the occurrences of a site over the workload. A prime, to reach every request. */
   private static final int OCCURRENCE_STRIDE = 17;

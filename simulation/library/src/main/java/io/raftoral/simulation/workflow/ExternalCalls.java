@@ -83,6 +83,10 @@ public final class ExternalCalls {
     inFlight.add(new Call(dueMs, number, request, runtime, runtime.current(), fault.onLateEffect));
     unreadReplies.put(number, request);
     lastDueMs = Math.max(lastDueMs, dueMs);
+    if (fault.delayMs > 0) {
+      // A task is interrupted only at its next heartbeat, when its run may have ended.
+      lastInterruptedDueMs = Math.max(lastInterruptedDueMs, dueMs);
+    }
     // Without an event of its own, a short call would last until the next Raft tick.
     world.after(TimeUnit.MILLISECONDS.toNanos(latencyMs), World.NOBODY, EventKind.CLIENT, () -> {});
     while (!request.isDone()) {
@@ -142,7 +146,7 @@ public final class ExternalCalls {
     return lastDueMs;
   }
 
-  /** Returns the time by which the requests of all interrupted callers are due. */
+  /** Returns the time by which all delayed requests, and those of interrupted callers, are due. */
   public long lastInterruptedDueMs() {
     return lastInterruptedDueMs;
   }

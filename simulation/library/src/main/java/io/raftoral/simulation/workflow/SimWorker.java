@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Roster;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.engine.WorkflowEngine;
@@ -18,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated worker process: the threads, clock and network under the production worker. Its
@@ -26,6 +28,7 @@ import java.util.stream.IntStream;
  */
 public final class SimWorker implements WorkerRuntime {
   private static final long NANOS_PER_MS = 1_000_000;
+  private static final ThreadLocal<@Nullable EffectContext> TASK = new ThreadLocal<>();
 
   /** What a worker needs of the simulation around it. */
   public interface Environment {
@@ -160,6 +163,16 @@ public final class SimWorker implements WorkerRuntime {
   @Override
   public Runnable spawn(Runnable task) {
     return runtime.spawn("task", () -> runtime.runApplicationCode(task))::interrupt;
+  }
+
+  @Override
+  public void onTaskStarted(EffectContext task) {
+    TASK.set(task);
+  }
+
+  /** Returns the task that the calling thread executes, or null. */
+  public static @Nullable EffectContext currentTask() {
+    return TASK.get();
   }
 
   @Override

@@ -28,6 +28,7 @@ class BuggyApplicationsTest {
     REFUND_WITHOUT_KEY(BuggyWorkflows::refundWithoutKey, "refund executes again"),
     LATE_CALL(BuggyWorkflows::callOvertakenByCompensation, "bookRoom takes effect, after"),
     CHECK_THEN_ACT(BuggyWorkflows::checkThenAct, "call 2 of payUnlessPaid takes effect, after"),
+    LAST_ATTEMPT_FAILS(BuggyWorkflows::lastAttemptFails, "charge executes again, attempt 3"),
     PROCESS_MEMORY(BuggyWorkflows::processMemory, "but was: 0"),
     RETRY_WITHOUT_ID(BuggyWorkflows::retryWithoutRequestId, "its response is lost"),
     SNAPSHOT_OMITS_FIELD(BuggyStateMachines::snapshotOmitsField, "not linearizable"),
@@ -66,7 +67,7 @@ class BuggyApplicationsTest {
               .findFirst();
       assertThat(found).as("a failing plan in search %d", search).isPresent();
       FaultList shrunk = shrink(bug, FaultList.parse(found.orElseThrow().toString()));
-      assertThat(shrunk.faults()).hasSizeLessThanOrEqualTo(2);
+      assertThat(shrunk.faults()).hasSizeLessThanOrEqualTo(bug == Bug.LAST_ATTEMPT_FAILS ? 3 : 2);
       assertThat(bug.failureUnder(FaultPlan.parse(shrunk.toString())).orElseThrow())
           .hasMessageContaining(bug.explanation);
     }

@@ -10,6 +10,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
@@ -228,6 +229,62 @@ final class BuggyWorkflows {
             cluster -> {
               cluster.start(Payout::run, "payout", fixed).result();
               assertThat(bank.payments).containsExactly(500);
+            });
+  }
+
+  @DistributedWorkflow(edition = 3)
+  @SideEffectDefaults(timeout = "10s")
+  public static class Purchase {
+    private final Bank bank;
+
+    public Purchase(Bank bank) {
+      this.bank = bank;
+    }
+
+    public boolean run(boolean fixed) {
+      reserve();
+      try {
+        charge();
+        return true;
+      } catch (Exception failed) {
+        // The bug: a charge that has failed may still have been booked.
+        if (fixed) {
+          reverse();
+        }
+        return false;
+      }
+    }
+
+    @SideEffect
+    void reserve() {
+      REMOTE.run(() -> {});
+    }
+
+    @SideEffect(retry = @Retry(attempts = 3))
+    void charge() {
+      REMOTE.run(() -> bank.pay(1999, "purchase"));
+    }
+
+    @SideEffect
+    void reverse() {
+      REMOTE.run(
+          () -> {
+            // Uses up the key, so that a late charge is ignored.
+            bank.pay(0, "purchase");
+            bank.payments.clear();
+          });
+    }
+  }
+
+  static void lastAttemptFails(FaultPlan faults, boolean fixed) {
+    Bank bank = new Bank();
+    VirtualCluster.of(3)
+        .register(Purchase.class, bank)
+        .faults(faults)
+        .run(
+            cluster -> {
+              boolean isPaid = cluster.start(Purchase::run, "purchase", fixed).result();
+              assertThat(bank.payments).hasSize(isPaid ? 1 : 0);
             });
   }
 

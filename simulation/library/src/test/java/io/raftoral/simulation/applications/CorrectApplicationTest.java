@@ -8,7 +8,9 @@ import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
@@ -20,11 +22,17 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** No plan may fail correct code, whatever features it uses. */
 class CorrectApplicationTest {
+  private static final SimulatedCall REMOTE = SimulatedCall.taking(Duration.ofMillis(200));
+  static final TaskType<Integer, Integer> PAY =
+      TaskType.of("payOnAWorker", Integer.class, Integer.class)
+          .withRetry(RetryPolicy.exponential(4, Duration.ofSeconds(1)));
+
   @DistributedWorkflow(edition = 3)
   @SideEffectDefaults(timeout = "10s")
   public static class Account {
@@ -38,7 +46,7 @@ class CorrectApplicationTest {
 
     public int run(int months) {
       if (months == 0) {
-        return pay(1);
+        return Workflow.task(PAY, 1).withTimeout(Duration.ofSeconds(10)).call();
       }
       boolean isInTime = Workflow.await(() -> closed, Duration.ofHours(1));
       for (int month = 0; month < months; month++) {
@@ -76,15 +84,18 @@ class CorrectApplicationTest {
 
     @SideEffect
     int pay(int cents) {
-      SimulatedCall.taking(Duration.ofMillis(200))
-          .run(() -> bank.pay(cents, Workflow.idempotencyKey()));
-      return cents;
+      return send(bank, cents, Workflow.idempotencyKey());
     }
 
     @SideEffect(delivery = Delivery.AT_MOST_ONCE)
     void notifyOnce() {
-      SimulatedCall.taking(Duration.ofMillis(200)).run(() -> bank.pay(0, null));
+      send(bank, 0, null);
     }
+  }
+
+  static int send(Bank bank, int cents, @Nullable String key) {
+    REMOTE.run(() -> bank.pay(cents, key));
+    return cents;
   }
 
   @ParameterizedTest
@@ -98,6 +109,10 @@ class CorrectApplicationTest {
               VirtualCluster.of(nodes)
                   .owners(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER)
                   .register(Account.class, bank)
+                  .worker(
+                      worker ->
+                          worker.handle(
+                              PAY, (cents, task) -> send(bank, cents, task.operationKey())))
                   .faults(faults)
                   .run(cluster -> use(cluster, bank));
             });

@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.simulation.faults.FaultList;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
+import io.raftoral.workflow.annotation.Update;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -21,6 +25,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
@@ -69,22 +75,80 @@ class FaultPlanTest {
     }
   }
 
+  @DistributedWorkflow(edition = 3)
+  @SideEffectDefaults(timeout = "10s")
+  public static class Booking {
+    static final TaskType<String, String> RENDER =
+        TaskType.of("render", String.class, String.class)
+            .withRetry(RetryPolicy.exponential(4, Duration.ofMillis(1)));
+
+    private final Service service;
+
+    public Booking(Service service) {
+      this.service = service;
+    }
+
+    public String run(String scenario) {
+      return switch (scenario) {
+        case "task" -> Workflow.task(RENDER, "ticket").withTimeout(Duration.ofMillis(2_500)).call();
+        case "race" ->
+            Workflow.race(
+                List.<Callable<String>>of(
+                    () -> sleep(Duration.ofDays(1)), () -> sleep(Duration.ofDays(2))));
+        default -> sleep(Duration.ofHours(1)) + book();
+      };
+    }
+
+    private String sleep(Duration duration) {
+      Workflow.sleep(duration);
+      return "";
+    }
+
+    @Update
+    public String change() {
+      return book();
+    }
+
+    @SideEffect
+    String book() {
+      SimulatedCall.taking(Duration.ZERO).run(() -> service.requests.add("book"));
+      return "booked";
+    }
+  }
+
   private final Service service = new Service();
 
   private SimulatedCluster.Builder under(String faults) {
     return VirtualCluster.of(3)
         .register(Monthly.class, service)
+        .register(Booking.class, service)
+        .worker(worker -> worker.handle(Booking.RENDER, (text, effect) -> render(effect)))
         .faults(FaultPlan.parse("seed 1; " + faults));
   }
 
+  private String render(EffectContext task) {
+    SimulatedCall.taking(Duration.ZERO).run(() -> service.requests.add("render" + task.attempt()));
+    return "rendered";
+  }
+
+  private static String lostReplies(int site) {
+    return IntStream.rangeClosed(1, 5)
+        .mapToObj(i -> "lose-reply at call " + site + "." + i)
+        .collect(Collectors.joining("; "));
+  }
+
   private String reportOf(String faults, String id, int months) {
+    return reportOf(faults, cluster -> cluster.start(Monthly::run, id, months).result());
+  }
+
+  private String reportOf(String faults, Consumer<VirtualCluster> workload) {
     return String.valueOf(
         catchThrowable(
                 () ->
                     under(faults)
                         .run(
                             cluster -> {
-                              cluster.start(Monthly::run, id, months).result();
+                              workload.accept(cluster);
                               throw new AssertionError("expected <b>one</b> charge");
                             }))
             .getMessage());
@@ -144,13 +208,44 @@ class FaultPlanTest {
   }
 
   @Test
-  void atMostThreeCallsFailAndAtMostTwoOfOneStep() {
-    String faults =
-        IntStream.rangeClosed(1, 5)
-            .mapToObj(i -> "lose-reply at call 1." + i + "; lose-reply at call 2." + i)
-            .collect(Collectors.joining("; "));
-    under(faults).run(cluster -> cluster.start(Monthly::run, "run", 1).result());
-    assertThat(service.requests).containsExactly("charge", "charge", "charge", "ship", "ship");
+  void atMostThreeCallsFail() {
+    under(lostReplies(1) + "; " + lostReplies(2))
+        .run(cluster -> cluster.start(Monthly::run, "run", 1).result());
+    assertThat(service.requests).containsExactly("charge", "charge", "charge", "charge", "ship");
+  }
+
+  @Test
+  void theThreeAttemptsOfAnUpdatesStepSuffice() {
+    under(lostReplies(1))
+        .run(
+            cluster -> {
+              var run = cluster.start(Booking::run, "run", "step");
+              assertThat(run.update(Booking::change)).isEqualTo("booked");
+              assertThat(service.requests).hasSize(3);
+            });
+  }
+
+  @Test
+  void threeCallsOfAStepFailOnceAnUpdateHasBeenAnswered() {
+    under("fail at call 1.2; fail at call 1.3; lose-reply at call 1.4")
+        .run(
+            cluster -> {
+              var run = cluster.start(Booking::run, "run", "step");
+              assertThat(run.update(Booking::change)).isEqualTo("booked");
+              assertThat(run.result()).isEqualTo("booked");
+              assertThat(service.requests).hasSize(3);
+            });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "fail at call 1.1, render2",
+    "lose-reply at call 1.1; lose-reply at call 1.2, render1 render2 render3",
+    "delay 330000ms at call 1.1, render2 render1"
+  })
+  void theCallsOfATaskFailToo(String faults, String requests) {
+    under(faults).run(cluster -> cluster.start(Booking::run, "run", "task").result());
+    assertThat(String.join(" ", service.requests)).isEqualTo(requests);
   }
 
   @Test
@@ -211,6 +306,25 @@ class FaultPlanTest {
   }
 
   @Test
+  void aReportNamesBothKeysOfARetry() {
+    assertThat(reportOf("lose-reply at call 1.1", "run", 0))
+        .containsPattern(
+            "(?s)ship executes, key (\\S+)\n.*"
+                + "ship executes again, attempt 2, idempotencyKey\\(\\) \\1, attemptKey\\(\\) (?!\\1\n)")
+        .doesNotContain("timer");
+  }
+
+  @Test
+  void aReportExplainsTheEndOfARace() {
+    assertThat(
+            reportOf(
+                "fail at call 1.1", cluster -> cluster.start(Booking::run, "run", "race").result()))
+        .containsSubsequence(
+            "run: a timer fires", "run: a branch is cancelled: another branch was decisive")
+        .doesNotContain("its cancellation");
+  }
+
+  @Test
   void userTextStaysTextInTheTimeline() throws IOException {
     String report = reportOf("crash 1000ms after step 1.1", "<img>&amp;", 1);
     String page = Files.readString(Path.of(URI.create(report.split("Timeline: ", -1)[1])));
@@ -231,6 +345,19 @@ class FaultPlanTest {
   void aFailedAssumptionStillSkipsTheTest() {
     assertThatThrownBy(() -> under("fail at call 1.1").run(cluster -> Assumptions.abort()))
         .isInstanceOf(TestAbortedException.class);
+  }
+
+  @Test
+  void aCheckedExceptionIsThrownOrExplained() {
+    IOException failure = new IOException("no such file");
+    SimulatedCluster.Workload test =
+        cluster -> {
+          throw failure;
+        };
+    assertThatThrownBy(() -> VirtualCluster.of(1).run(test)).isSameAs(failure);
+    assertThatThrownBy(() -> under("fail at call 1.1").run(test))
+        .hasMessageStartingWith("java.io.IOException: no such file")
+        .hasCause(failure);
   }
 
   @Test

@@ -157,6 +157,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     }
     Object value;
     EffectContext effect = execution.effect(this, this);
+    runtime.onTaskStarted(effect);
     try {
       MDC.put("workflowId", effect.workflowId());
       MDC.put("workflowType", effect.workflowType());

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.worker;
 
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,9 @@ public interface WorkerRuntime {
 
   /** Runs a task on a thread of its own, and returns an action that interrupts it. */
   Runnable spawn(Runnable task);
+
+  /** Called on a task's thread, before its handler. */
+  default void onTaskStarted(EffectContext task) {}
 
   /** Blocks the thread of a task. */
   void sleep(long durationMs) throws InterruptedException;
