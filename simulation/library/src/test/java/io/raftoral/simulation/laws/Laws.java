@@ -198,7 +198,8 @@ final class Laws {
     List<Run> chain = mainRuns.stream().sorted(Comparator.comparingLong(Run::number)).toList();
     for (int i = 0; i + 1 < chain.size(); i++) {
       Run run = chain.get(i);
-      if (run.status() != RunStatus.CONTINUED_AS_NEW) {
+      // .ci/previous-release also checks programs from that release's generator, without a balance.
+      if (run.status() != RunStatus.CONTINUED_AS_NEW || run.notes("continuing").isEmpty()) {
         continue;
       }
       String input = chain.get(i + 1).description().input();
