@@ -369,4 +369,36 @@ class SagaChildrenTest {
       assertThat(calls).containsExactly("book hotel", "release", "book hotel");
     }
   }
+
+  @Test
+  void theCleanupOfABranchIsNotReportedAsOvertaken() {
+    var type =
+        type(
+            3,
+            (context, input) -> {
+              if (!input.isEmpty()) {
+                return input;
+              }
+              context.onSignal("roll", String.class, (String _) -> context.continueAsNew("next"));
+              Callable<String> hold =
+                  () -> {
+                    try {
+                      context.sleep(ofMinutes(5));
+                      return "";
+                    } finally {
+                      var _ = context.shielded(() -> step(context, "release", 1));
+                    }
+                  };
+              return context.all(List.of(hold)).getFirst();
+            });
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      var run = cluster.start(type, "w", "");
+      cluster.advance(ofSeconds(1));
+      run.signal("roll", "");
+
+      assertThat(run.result()).isEqualTo("next");
+      assertThat(calls).containsExactly("release");
+      assertThat(warnings(cluster)).isEmpty();
+    }
+  }
 }

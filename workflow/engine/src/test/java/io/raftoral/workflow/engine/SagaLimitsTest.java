@@ -25,9 +25,13 @@ class SagaLimitsTest {
   private TestCluster cluster = TestCluster.of(1);
 
   private void start(WorkflowCode<String, String> code, boolean newestFormat, long timeoutMs) {
-    WorkflowType<String, String> type = WorkflowType.of("w", 1, String.class, String.class, code);
+    start(newestFormat, timeoutMs, WorkflowType.of("w", 1, String.class, String.class, code));
+  }
+
+  private void start(boolean newestFormat, long timeoutMs, WorkflowType<?, ?>... types) {
     cluster =
-        TestCluster.of(3, config -> config.withLimits(RunLimits.DEFAULT.withMaxJournal(100)), type);
+        TestCluster.of(
+            3, config -> config.withLimits(RunLimits.DEFAULT.withMaxJournal(100)), types);
     cluster.elect(1);
     cluster.settle();
     if (newestFormat) {
@@ -218,5 +222,42 @@ class SagaLimitsTest {
         HOUR);
     assertThat(calls()).hasSizeLessThan(200);
     assertRunEnded(RunStatus.FAILED, LimitExceededException.class);
+  }
+
+  @Test
+  void endingItsChildrenLeavesASagaRoomToCompensate() {
+    WorkflowType<String, String> child =
+        WorkflowType.<String, String>of("child", 1, String.class, String.class, (_, in) -> in)
+            .withEdition(3);
+    WorkflowCode<String, String> code =
+        (context, in) ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(
+                      () ->
+                          context
+                              .sideEffect(
+                                  "refund",
+                                  String.class,
+                                  effect -> {
+                                    cluster.world.call(effect);
+                                    return "";
+                                  })
+                              .withTimeout(Duration.ofMinutes(1))
+                              .call());
+                  for (int i = 0; i < 200; i++) {
+                    var _ = context.startChild(child, "child-" + i, in);
+                  }
+                  return in;
+                });
+    start(
+        true,
+        HOUR,
+        WorkflowType.of("w", 1, String.class, String.class, code).withEdition(3),
+        child);
+    cluster.advance(5_000);
+
+    assertThat(cluster.describe(2, "w").failureType()).endsWith("LimitExceededException");
+    assertThat(calls()).containsExactly("refund");
   }
 }

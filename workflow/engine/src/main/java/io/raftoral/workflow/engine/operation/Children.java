@@ -52,7 +52,7 @@ final class Children {
   private static final long MIN_ROLLOUT_PAUSE_MS = 20;
   private static final long MAX_ROLLOUT_PAUSE_MS = 1_000;
 
-  /** Ending a child takes two journal positions, and the compensations need some too. */
+  /** Ending a child takes two journal positions, which the journal limit does not count. */
   private static final int MAX_ENDED_BY_SAGA = 10_000;
 
   private final RunContext context;
@@ -215,12 +215,15 @@ final class Children {
     for (String id : open) {
       if (Boolean.FALSE.equals(unawaited.get(id))) {
         tryCancel(id, "the saga that started this child is compensating");
+        context.incarnation.exemptLastPosition();
       }
     }
     // Replay follows the recorded outcomes, so replicas need not agree on this time.
     long untilMs = ChildWait.waitEndMs(context, context.branch().journal().operationStartMs());
     for (String id : open) {
-      if (!(awaitEnd(id, untilMs) instanceof Outcome.ChildEnded)) {
+      Outcome end = awaitEnd(id, untilMs);
+      context.incarnation.exemptLastPosition();
+      if (!(end instanceof Outcome.ChildEnded)) {
         return;
       }
     }

@@ -295,6 +295,7 @@ final class EffectAttempt<T extends @Nullable Object> {
     }
     if (done.result() instanceof Result.Value
         && !branch.scope().belongsToHandler()
+        && !branch.cancellation().hasObservedCancel()
         && context.incarnation.handlerGate().isPreempting()) {
       branch.sagas().onStepOvertaken(options.name());
     }
