@@ -218,6 +218,45 @@ class SagaChildrenTest {
   }
 
   @Test
+  void aChildThatCompletesBeforeItsCompensationIsRegisteredIsReported() {
+    var type =
+        type(3, (context, _) -> saga(context, () -> step(context, "charge", 0) + inTurn(context)));
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
+      runTrip(cluster, type, Form.IN_TURN);
+
+      assertThat(calls).containsExactly("charge", "book hotel", "release");
+      assertThat(cluster.client().warnings("w", cluster.describe("w").summary().run()))
+          .singleElement()
+          .extracting(RunWarning::message)
+          .asString()
+          .startsWith("child \"hotel\" completed");
+    }
+  }
+
+  @Test
+  void aChildOfTheSagasOwnCleanupFinishes() {
+    var type =
+        type(
+            3,
+            (context, _) ->
+                saga(
+                    context,
+                    () -> {
+                      try {
+                        return step(context, "charge", 0) + book(context, "flight").result();
+                      } finally {
+                        var _ = context.shielded(() -> book(context, "museum"));
+                      }
+                    }));
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
+      runTrip(cluster, type, Form.IN_TURN);
+
+      assertThat(calls).containsExactly("charge", "book museum", "release");
+      assertThat(warnings(cluster)).isEmpty();
+    }
+  }
+
+  @Test
   void aCancelledRunWaitsForTheChildThatItWasNotAwaiting() {
     var type =
         type(

@@ -12,6 +12,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
+import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
@@ -25,6 +26,7 @@ import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -77,11 +79,15 @@ final class Children {
    */
   private final Set<String> openInCleanup = new ConcurrentSkipListSet<>();
 
-  /**
-   * In edition 3, the children with the default policy whose end the code has not received, and
-   * whether it has cancelled them.
-   */
-  private final Map<String, Boolean> unawaited = new ConcurrentHashMap<>();
+  /** In edition 3, the children with the default policy whose end the code has not received. */
+  private final Map<String, Unawaited> unawaited = new ConcurrentHashMap<>();
+
+  private enum Unawaited {
+    RUNNING,
+    CANCELLED,
+    /** Started by shielded code inside its saga, which lets it finish. */
+    SHIELDED
+  }
 
   Children(RunContext context) {
     this.context = context;
@@ -142,8 +148,9 @@ final class Children {
       openOf(context.branch().path()).add(id);
     }
     if (outcome instanceof Outcome.ChildStarted started && isEndedBySaga(started.start())) {
-      unawaited.put(id, false);
-      context.branch().sagas().addChild(id);
+      BranchSagas sagas = context.branch().sagas();
+      unawaited.put(id, sagas.isShieldedInSaga() ? Unawaited.SHIELDED : Unawaited.RUNNING);
+      sagas.addChild(id);
     }
     if (onClose.isCancelledWithParent()) {
       context.branch().sagas().addChild(id);
@@ -208,25 +215,33 @@ final class Children {
 
   /**
    * Cancels those of a failed saga's children that may be open, and waits until they have ended.
+   *
+   * @return the children that completed nevertheless
    */
-  void endBeforeCompensation(Collection<String> ids) {
+  List<String> endBeforeCompensation(Collection<String> ids) {
     List<String> open =
         ids.stream().filter(unawaited::containsKey).limit(MAX_ENDED_BY_SAGA).toList();
     for (String id : open) {
-      if (Boolean.FALSE.equals(unawaited.get(id))) {
+      if (unawaited.get(id) == Unawaited.RUNNING) {
         tryCancel(id, "the saga that started this child is compensating");
         context.incarnation.exemptLastPosition();
       }
     }
     // Replay follows the recorded outcomes, so replicas need not agree on this time.
     long untilMs = ChildWait.waitEndMs(context, context.branch().journal().operationStartMs());
+    List<String> completed = new ArrayList<>();
     for (String id : open) {
+      boolean isCancelled = unawaited.get(id) != Unawaited.SHIELDED;
       Outcome end = awaitEnd(id, untilMs);
       context.incarnation.exemptLastPosition();
-      if (!(end instanceof Outcome.ChildEnded)) {
-        return;
+      if (!(end instanceof Outcome.ChildEnded ended)) {
+        break;
+      }
+      if (isCancelled && ended.result() instanceof Result.Value) {
+        completed.add(id);
       }
     }
+    return completed;
   }
 
   private void tryCancel(String id, String reason) {
@@ -239,7 +254,7 @@ final class Children {
 
   private void cancel(String id, String reason) {
     senderTo(id).cancel(reason);
-    unawaited.replace(id, true);
+    unawaited.replace(id, Unawaited.CANCELLED);
   }
 
   private MessageSender senderTo(String id) {
@@ -478,6 +493,9 @@ final class Children {
           throw cancelled;
         }
         openInCleanup.remove(id);
+        if (known.result() instanceof Result.Value) {
+          context.branch().sagas().unsettledSteps().addCompletedChild();
+        }
         Set<String> open = openByBranch.get(context.branch().path());
         if (open != null) {
           open.remove(id);

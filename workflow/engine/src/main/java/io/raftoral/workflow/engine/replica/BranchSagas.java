@@ -10,8 +10,9 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,14 +92,16 @@ public final class BranchSagas {
    * of its own: replay registers the compensations again, and they perform operations like any
    * other code.
    *
-   * @param endChildren ends the saga's open children, whose IDs are among those that it receives
+   * @param endChildren ends the saga's open children, whose IDs are among those that it receives,
+   *     and returns those that completed
    */
   public <T extends @Nullable Object, E extends Exception> T runSaga(
-      Saga.Steps<T, E> steps, Consumer<Collection<String>> endChildren) throws E {
+      Saga.Steps<T, E> steps, Function<Collection<String>, List<String>> endChildren) throws E {
     ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
     branch.incarnation().openSaga(branch);
     UnsettledSteps outer = sagaSteps;
     UnsettledSteps own = new UnsettledSteps();
+    own.startedShielded = branch.cancellation().isShielded();
     sagaSteps = own;
     String saga = location();
     try {
@@ -132,7 +135,7 @@ public final class BranchSagas {
         // As a compensation, this is shielded, and a restart does not take it for progress.
         Saga.Compensation first =
             () -> {
-              endChildren.accept(own.children());
+              own.warnAboutCompleted(endChildren.apply(own.children()), branch.incarnation()::warn);
               warnAboutUnsettled(own, true);
             };
         compensations.push(marked(first, saga, compensations.size()));
@@ -221,6 +224,11 @@ public final class BranchSagas {
     return branch.scope().belongsToHandler()
         ? branch.incarnation().handlerSteps()
         : branch.incarnation().unsettledSteps();
+  }
+
+  /** Whether the code is in a shield that the innermost saga encloses. */
+  public boolean isShieldedInSaga() {
+    return sagaSteps != null && !sagaSteps.startedShielded && branch.cancellation().isShielded();
   }
 
   /** Tracks a new child, if a saga of this run or of an ancestor may compensate its steps. */

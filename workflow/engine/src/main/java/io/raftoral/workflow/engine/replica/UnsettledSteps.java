@@ -5,6 +5,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.Collection;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,6 +27,11 @@ public final class UnsettledSteps {
 
   /** The saga's successful side effects, minus its compensations. */
   private final AtomicInteger surplusSteps = new AtomicInteger();
+
+  private final AtomicInteger completedChildren = new AtomicInteger();
+
+  /** Whether the whole saga is shielded. */
+  volatile boolean startedShielded;
 
   private volatile boolean hasCompensations;
 
@@ -114,6 +120,26 @@ public final class UnsettledSteps {
               + step
               + " succeeded after a cancellation, and its saga then compensated with fewer compensations than steps;"
               + " check that the step was undone. Give it a compensation, or put the whole saga in Workflow.shielded");
+    }
+  }
+
+  /** Counts a child whose result the code has received. */
+  public void addCompletedChild() {
+    completedChildren.incrementAndGet();
+  }
+
+  /**
+   * Called with the children that completed although their saga had failed. Code that registers a
+   * compensation after it receives the result has none for them.
+   */
+  void warnAboutCompleted(List<String> ids, BiConsumer<String, String> warn) {
+    if (!ids.isEmpty() && surplusSteps.get() + completedChildren.get() + ids.size() > 0) {
+      warn.accept(
+          RunWarning.OUTCOME_UNKNOWN,
+          "child \""
+              + ids.getFirst()
+              + "\" completed, but its saga failed before it received the result, and has fewer compensations than steps and children;"
+              + " check that the child's work was undone. Register its compensation before you start it");
     }
   }
 
