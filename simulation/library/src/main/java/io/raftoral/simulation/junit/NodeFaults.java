@@ -35,8 +35,8 @@ final class NodeFaults {
   }
 
   /**
-   * Loses no more disks. A simulated node would replay the finished runs in its new log, which
-   * newly deployed code need not support.
+   * Loses no more disks. The test's own faults may leave no quorum that can replace one. After a
+   * deployment, a node would also replay finished runs, which the new code need not support.
    */
   void keepDisks() {
     mayLoseDisks = false;

@@ -255,6 +255,24 @@ final class Session {
     }
   }
 
+  /**
+   * Prepares for the test to stop or isolate a node. The plan must not restart that node, and a
+   * node with an empty disk could not help to replace it.
+   */
+  void yieldToTestFault() {
+    if (faults != null) {
+      faults.nodeFaults().keepDisks();
+      awaitHealing();
+    }
+  }
+
+  /** Adds one of the test's own actions to the timeline, if there is one. */
+  void recordTestAction(String action) {
+    if (timeline != null) {
+      timeline.add(FaultTimeline.CLIENT, FaultTimeline.EventType.REQUEST, "the test " + action);
+    }
+  }
+
   /** Announces a node's workflow types, as in production. Later runs get this release's format. */
   private void announce(int node) {
     Request.Announce request =
@@ -303,9 +321,9 @@ final class Session {
     if (faults != null) {
       // A node that is down could not flush its state.
       faults.setArmed(false);
-      faults.nodeFaults().keepDisks();
-      awaitHealing();
     }
+    yieldToTestFault();
+    recordTestAction("redeploys n" + node);
     flushState(node);
     setup.deployed.put(node, types);
     userErrors.deployed(types);

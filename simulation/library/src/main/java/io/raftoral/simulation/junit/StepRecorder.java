@@ -11,6 +11,7 @@ import io.raftoral.workflow.wire.Result;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
@@ -28,10 +29,14 @@ final class StepRecorder implements WorkflowInterceptor {
   /** The last position that any node has applied. Every node writes every entry. */
   private final Map<Journal, Long> positions = new HashMap<>();
 
+  /** The backoff of each branch's failed attempt. The next attempt shows it well enough. */
+  private final Map<Journal, Long> backoffsMs = new HashMap<>();
+
   /**
-   * The branches whose next timer is a step's backoff, which its next attempt shows well enough.
+   * The deadline of the last timer that each branch's code has set. The engine also journals fired
+   * timers for waits of its own, such as that for the messages before a run's end.
    */
-  private final Set<Journal> backingOff = new HashSet<>();
+  private final Map<Journal, Long> deadlinesMs = new HashMap<>();
 
   /** Takes a listener that receives each journal entry once, with its workflow ID. */
   StepRecorder(FaultTimeline timeline, BiConsumer<String, Outcome> onCommit) {
@@ -90,10 +95,8 @@ final class StepRecorder implements WorkflowInterceptor {
 
   /** Returns null for the entries that would only lengthen a report. */
   private @Nullable String describe(Outcome outcome, Journal branch) {
-    if (outcome instanceof Outcome.EffectDone step
-        && step.handling() != null
-        && step.handling().allowsRetry()) {
-      backingOff.add(branch);
+    if (outcome instanceof Outcome.EffectDone step && step.handling() != null) {
+      backoffsMs.put(branch, step.handling().backoffMs());
     }
     return switch (outcome) {
       case Outcome.EffectDone step ->
@@ -104,13 +107,17 @@ final class StepRecorder implements WorkflowInterceptor {
                 case Result.Unknown unknown -> " has an unknown outcome";
               };
       case Outcome.Received message -> "receives " + message.kind() + " " + message.name();
-      case Outcome.TimerFired timer -> backingOff.remove(branch) ? null : "a timer fires";
-      case Outcome.Cancelled cancelled -> {
-        backingOff.remove(branch);
-        yield (branch.branch().isEmpty() ? "" : "a branch ")
-            + "is cancelled: "
-            + cancelled.reason();
+      case Outcome.TimerSet timer -> {
+        boolean isBackoff = Objects.equals(backoffsMs.remove(branch), timer.durationMs());
+        deadlinesMs.put(branch, isBackoff ? Long.MAX_VALUE : timer.deadlineMs());
+        yield null;
       }
+      case Outcome.TimerFired timer -> {
+        Long deadlineMs = deadlinesMs.remove(branch);
+        yield deadlineMs != null && timer.atMs() >= deadlineMs ? "a timer fires" : null;
+      }
+      case Outcome.Cancelled cancelled ->
+          (branch.branch().isEmpty() ? "" : "a branch ") + "is cancelled: " + cancelled.reason();
       case Outcome.ChildStarted child -> "starts child " + child.name();
       case Outcome.Ended end ->
           "ends as "

@@ -628,6 +628,7 @@ public class VirtualCluster implements AutoCloseable {
    * #killLeader()}.
    */
   public String killOwner(String id) {
+    session().yieldToTestFault();
     String owner = owner(id);
     kill(owner);
     return owner;
@@ -635,9 +636,10 @@ public class VirtualCluster implements AutoCloseable {
 
   /**
    * Kills the leader as if its machine had lost power, and returns its name. Virtual time advances
-   * only if there is no leader yet.
+   * only if there is no leader yet, or until a fault of a {@link FaultPlan} has ended.
    */
   public String killLeader() {
+    session().yieldToTestFault();
     String leader = leader();
     kill(leader);
     return leader;
@@ -662,9 +664,14 @@ public class VirtualCluster implements AutoCloseable {
     session().effectCrashes().add(moment, effect);
   }
 
-  /** Kills a node, which loses its unsynced writes and stays down until it is restarted. */
+  /**
+   * Kills a node, which loses its unsynced writes and stays down until it is restarted. Under a
+   * {@link FaultPlan}, it first waits for the active faults to end.
+   */
   public void kill(String node) {
+    session().yieldToTestFault();
     session().control().kill(number(node));
+    session().recordTestAction("kills " + node);
   }
 
   /**
@@ -674,10 +681,14 @@ public class VirtualCluster implements AutoCloseable {
    */
   public void killWorkers() {
     session().workers().killAll();
+    session().recordTestAction("kills the workers");
   }
 
   /** Restarts a node that was killed. Does nothing if the node is running. */
   public void restart(String node) {
+    if (!session().control().isUp(number(node))) {
+      session().recordTestAction("restarts " + node);
+    }
     session().control().restart(number(node));
   }
 
@@ -689,13 +700,16 @@ public class VirtualCluster implements AutoCloseable {
 
   /**
    * Partitions the network between the given nodes and all others. The given nodes can still reach
-   * each other, and earlier partitions remain in effect.
+   * each other, and earlier partitions remain in effect. Under a {@link FaultPlan}, it first waits
+   * for the active faults to end.
    */
   public void partition(String... side) {
     TreeSet<Integer> inside = new TreeSet<>();
     for (String node : side) {
       inside.add(number(node));
     }
+    session().yieldToTestFault();
+    session().recordTestAction("cuts off " + String.join(", ", side));
     for (int from = 1; from <= settings.nodes; from++) {
       for (int to = 1; to <= settings.nodes; to++) {
         if (inside.contains(from) != inside.contains(to)) {
@@ -709,6 +723,7 @@ public class VirtualCluster implements AutoCloseable {
   public void heal() {
     // A plan restores its own links, and would otherwise do so twice.
     session().awaitHealing();
+    session().recordTestAction("heals the cluster");
     session().control().restoreLinks();
     nodes().forEach(this::restart);
   }

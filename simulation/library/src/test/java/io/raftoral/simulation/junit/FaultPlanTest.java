@@ -15,6 +15,7 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
+import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import java.io.IOException;
 import java.net.URI;
@@ -95,6 +96,17 @@ class FaultPlanTest {
             Workflow.race(
                 List.<Callable<String>>of(
                     () -> sleep(Duration.ofDays(1)), () -> sleep(Duration.ofDays(2))));
+        case "deadline" -> {
+          try {
+            yield bookAtOnce();
+          } catch (Exception failed) {
+            yield sleep(Duration.ofDays(1));
+          }
+        }
+        case "message" -> {
+          Workflow.find(Booking.class, Workflow.id()).signal(Booking::rebook);
+          yield "";
+        }
         default -> sleep(Duration.ofHours(1)) + book();
       };
     }
@@ -107,6 +119,16 @@ class FaultPlanTest {
     @Update
     public String change() {
       return book();
+    }
+
+    @Signal
+    public void rebook() {
+      book();
+    }
+
+    @SideEffect(totalTimeout = "100ms")
+    String bookAtOnce() {
+      return SimulatedCall.taking(Duration.ZERO).call(() -> "booked");
     }
 
     @SideEffect
@@ -290,6 +312,41 @@ class FaultPlanTest {
     assertThat(service.requests).containsExactly("charge", "ship");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "lose-disk 2000ms before step 1.1, true",
+    "lose-disk 2000ms before step 1.1, false",
+    "lose-disk 2000ms during request 1.1, true",
+    "lose-disk 2000ms during request 1.1, false"
+  })
+  void aLostDiskAndTheTestsOwnFaultLeaveAQuorum(String fault, boolean kills) {
+    under(fault)
+        .run(
+            cluster -> {
+              var run = cluster.start(Booking::run, "run", "step");
+              if (kills) {
+                cluster.killLeader();
+              } else {
+                cluster.partition(cluster.leader());
+              }
+              assertThat(run.result()).isEqualTo("booked");
+            });
+  }
+
+  @Test
+  void aNodeThatTheTestKillsStaysDown() {
+    under("crash 2000ms during request 1.1")
+        .run(
+            cluster -> {
+              String first = cluster.leader();
+              var run = cluster.start(Booking::run, "run", "step");
+              cluster.kill(first);
+              run.result();
+              assertThat(cluster.session().control().isUp(cluster.nodes().indexOf(first) + 1))
+                  .isFalse();
+            });
+  }
+
   @Test
   void aReportHasThePlanAndTheStepsAndFaultsInOrder() {
     String report = reportOf("crash 1000ms after step 1.20", "run", 40);
@@ -322,6 +379,44 @@ class FaultPlanTest {
         .containsSubsequence(
             "run: a timer fires", "run: a branch is cancelled: another branch was decisive")
         .doesNotContain("its cancellation");
+  }
+
+  @Test
+  void aReportShowsTheTimerAfterAStepThatHadNoTimeToRetry() {
+    assertThat(
+            reportOf(
+                "fail at call 1.1",
+                cluster -> cluster.start(Booking::run, "run", "deadline").result()))
+        .containsSubsequence("bookAtOnce has failed", "run: a timer fires");
+  }
+
+  @Test
+  void aReportShowsNoTimerForTheMessagesBeforeARunsEnd() {
+    assertThat(
+            reportOf(
+                "fail at call 1.1",
+                cluster -> cluster.start(Booking::run, "run", "message").result()))
+        .contains("run: receives signal rebook")
+        .doesNotContain("timer");
+  }
+
+  @Test
+  void aReportShowsTheTestsOwnFaults() {
+    assertThat(
+            reportOf(
+                "fail at call 1.1",
+                cluster -> {
+                  cluster.kill("n2");
+                  cluster.restart("n2");
+                  cluster.partition("n1", "n3");
+                  cluster.heal();
+                }))
+        .containsSubsequence(
+            "the test kills n2",
+            "the test restarts n2",
+            "the test cuts off n1, n3",
+            "the test heals the cluster")
+        .doesNotContain("restarts n1");
   }
 
   @Test
