@@ -18,7 +18,7 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
-/** Tests the manual's example, which quotes {@code application.properties} and {@link Service}. */
+/** Tests a service that is configured by {@code application.properties}. */
 @SpringBootTest(classes = Service.class)
 @DirtiesContext // closes the node before its directory is deleted
 class ServiceTest {
@@ -28,7 +28,7 @@ class ServiceTest {
   @Autowired private Schedules schedules;
   @Autowired private Queues queues;
 
-  /** Overrides the directory and the port, since the manual's port may be in use. */
+  /** Overrides the directory and the port, since the file's port may be in use. */
   @DynamicPropertySource
   static void overrideProperties(DynamicPropertyRegistry properties) {
     properties.add("raftoral.data-dir", () -> directory.resolve("data"));

@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** The service that the manual shows. */
+/** A service whose workflow is given a bean. */
 @SpringBootApplication
 public class Service {
 

@@ -1,4 +1,4 @@
-/** The service that the manual shows. */
+/** A service whose workflow is given a bean. */
 @NullMarked
 package io.raftoral.spring.boot.service;
 

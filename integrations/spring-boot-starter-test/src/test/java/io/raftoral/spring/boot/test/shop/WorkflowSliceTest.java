@@ -2,6 +2,7 @@ package io.raftoral.spring.boot.test.shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.BDDMockito.given;
+import static org.mockito.Mockito.verifyNoInteractions;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.spring.boot.test.WorkflowTest;
@@ -45,6 +46,7 @@ class WorkflowSliceTest {
     var run = cluster.client().start(Reminder::run, "r", "o-1", 30);
     cluster.advance(Duration.ofDays(29));
     cluster.restartAll();
+    verifyNoInteractions(bank);
     assertThat(run.result(Duration.ofDays(2))).isEqualTo("receipt");
   }
 
