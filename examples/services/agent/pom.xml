@@ -33,6 +33,7 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId><version>${version.raftoral}</version></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-ai</artifactId><version>${version.raftoral}</version></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><version>${version.raftoral}</version><scope>test</scope></dependency>
+    <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>1.9.3</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -24,7 +24,7 @@ class ScriptedModel {
         PORT,
         request ->
             switch (request.turn()) {
-              case 0 -> ScriptedReply.tool("orders", "{\"customer\": \"ada\"}");
+              case 0 -> ScriptedReply.tool("orders", "{}");
               case 1 -> ScriptedReply.tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
               default ->
                   ScriptedReply.text("About your teapot: " + request.lastMessage())

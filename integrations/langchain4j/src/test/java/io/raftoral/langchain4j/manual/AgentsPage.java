@@ -24,7 +24,7 @@ interface AgentsPage {
 
   interface Writer {}
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class SupportAgent {
     private final Shop shop;
     private final Assistant assistant;
@@ -47,13 +47,13 @@ interface AgentsPage {
     }
 
     @Tool("The customer's orders")
-    @SideEffect
+    @SideEffect(timeout = "10s")
     List<String> orders(String customer) {
       return shop.orders(customer);
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   class Newsroom {
     private final UntypedAgent agents;
 

@@ -11,9 +11,12 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +30,7 @@ import org.springframework.ai.tool.annotation.Tool;
 
 /** The examples of docs/agents.md for Spring AI. */
 interface AgentsPage {
-  record Order(String id, int cents) {}
+  record Order(String id, int cents, boolean refunded) {}
 
   interface Shop {
     List<Order> orders(String customer);
@@ -38,45 +41,65 @@ interface AgentsPage {
   @DistributedWorkflow(edition = 3)
   @SideEffectDefaults(timeout = "10s")
   public class SupportAgent {
+    public record Refund(String order, int cents) {}
+
     private final ChatClient chat;
     private final Shop shop;
-    private final ReplicatedList<String> approved = new ReplicatedList<>("approved");
+    @Replicated private String customer = "";
+    @Replicated private @Nullable Refund pending;
 
     public SupportAgent(ChatClient.Builder chat, Shop shop) {
       this.chat = chat.build();
       this.shop = shop;
     }
 
-    public @Nullable String run(String question) {
+    public @Nullable String run(String customer, String question) {
+      this.customer = customer;
       return chat.prompt(question).tools(this).call().content();
-    }
-
-    @Signal
-    public void approve(String order) {
-      approved.add(order);
     }
 
     @Tool(description = "The customer's orders")
     @SideEffect
-    List<Order> orders(String customer) {
+    List<Order> orders() {
       return shop.orders(customer);
     }
 
     @Tool(description = "Pays money back")
     String refund(String order, int cents) {
-      return Workflow.await(() -> approved.contains(order), Duration.ofDays(3))
-          ? pay(order, cents)
-          : "refused";
+      if (cents < 1
+          || orders().stream()
+              .noneMatch(
+                  each -> each.id().equals(order) && !each.refunded() && cents <= each.cents())) {
+        return "refused: not refundable";
+      }
+      pending = new Refund(order, cents);
+      boolean approved = Workflow.await(() -> pending == null, Duration.ofDays(3));
+      pending = null;
+      return approved ? Workflow.shielded(() -> pay(order, cents)) : "refused: not approved";
     }
 
     @SideEffect
     String pay(String order, int cents) {
       return shop.refund(order, cents, "refund-" + order);
     }
+
+    @Query
+    public @Nullable Refund pending() {
+      return pending;
+    }
+
+    @Update(validator = "checkPending")
+    public void approve(Refund refund) {
+      pending = null;
+    }
+
+    void checkPending(Refund refund) {
+      if (!refund.equals(pending)) throw new IllegalStateException(refund + " is not pending");
+    }
   }
 
   default @Nullable String ask(RaftoralClient client, String question) {
-    String answer = client.start(SupportAgent::run, "question-17", question).result();
+    String answer = client.start(SupportAgent::run, "question-17", "ada", question).result();
     return answer;
   }
 
@@ -126,7 +149,7 @@ interface AgentsPage {
   default ScriptedProvider script() {
     ScriptedProvider provider =
         ScriptedProvider.start(
-            ScriptedReply.tool("orders", "{\"customer\": \"ada\"}"),
+            ScriptedReply.tool("orders", "{}"),
             ScriptedReply.text("You have two orders.")
                 .after(ScriptedReply.error(429).withRetryAfter(Duration.ofSeconds(20))));
     return provider;
@@ -159,7 +182,7 @@ interface AgentsPage {
     @Test
     void survives() {
       cluster
-          .everyStepOf(SupportAgent::run, "s-1", "I want my money back")
+          .everyStepOf(SupportAgent::run, "s-1", "ada", "I want my money back")
           .survives(Disaster.LEADER_CRASH);
     }
   }
