@@ -43,7 +43,7 @@ for v in 2 3; do (
   cd variant
   case $v in
     2) sed -i 's|^    status = "PAID";|&\n    if (order.startsWith("hold")) Workflow.sleep(java.time.Duration.ofDays(1));|' Checkout.java ;;
-    3) sed -i 's|^    String receipt = charge|    screen();\n&|; s|^  @Query|  @SideEffect private String screen() { return "ok"; }\n&|' Checkout.java ;;
+    3) sed -i 's|^    String receipt = |    screen();\n&|; s|^  @Query|  @SideEffect private String screen() { return "ok"; }\n&|' Checkout.java ;;
   esac
   "$JDK/bin/javac" -J-XX:TieredStopAtLevel=1 -g -parameters -proc:none -cp 'BOOT-INF/classes:BOOT-INF/lib/*' -d BOOT-INF/classes Checkout.java
   cp ../shop-1.jar new.jar; "$JDK/bin/jar" u0f new.jar BOOT-INF/classes/com/example/shop/Checkout.class; mv new.jar ../shop-$v.jar

@@ -37,6 +37,7 @@
       <groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><version>${version.raftoral}</version><scope>test</scope>
       <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>1.9.3</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>

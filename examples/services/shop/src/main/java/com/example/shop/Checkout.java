@@ -3,18 +3,23 @@ package com.example.shop;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.Saga;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
+import java.time.Duration;
 
-@DistributedWorkflow(edition = 2)
+/** Charges an order and prints its label. Until it is paid, a cancellation refunds it. */
+@DistributedWorkflow(edition = 3)
+@SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Checkout {
   /** Implemented by {@link Carrier#label}. */
-  private static final TaskType<String, String> LABEL =
+  static final TaskType<String, String> LABEL =
       TaskType.of("label", String.class, String.class).withRetry(RetryPolicy.NONE);
 
   private final Bank bank;
@@ -25,30 +30,48 @@ public class Checkout {
   }
 
   public String run(String order, int cents) throws InterruptedException {
-    String receipt = charge(order, cents);
+    String receipt = Workflow.saga(saga -> pay(order, cents, saga));
     status = "PAID";
     try {
-      String label = print(order);
+      // A label cannot be taken back, so a cancellation no longer stops the order.
+      String label = Workflow.shielded(() -> print(order));
       status = "SHIPPED";
       return receipt + " " + label;
-    } catch (OutcomeUnknownException e) {
+    } catch (OutcomeUnknownException | SideEffectFailedException e) {
       status = "PAID, LOOK FOR A LABEL";
       return receipt;
     }
   }
 
+  private String pay(String order, int cents, Saga saga) throws InterruptedException {
+    saga.compensateWith(
+        () -> {
+          refund(order);
+          status = "CANCELLED";
+        });
+    return charge(order, cents);
+  }
+
   /** May be repeated after a failure. The bank deduplicates charges by their key. */
-  @SideEffect(retry = @Retry(attempts = 3, backoff = "1s"))
+  @SideEffect
   private String charge(String order, int cents) throws InterruptedException {
-    return bank.charge(order, cents, Workflow.operationKey());
+    return bank.charge(order, cents, Workflow.idempotencyKey());
+  }
+
+  @SideEffect
+  private void refund(String order) throws InterruptedException {
+    bank.refundIfCharged(order);
   }
 
   /**
-   * Runs at most once, on a worker. If that worker or the run's node dies meanwhile, the outcome is
-   * unknown.
+   * Runs at most once, on a worker, because the carrier has no idempotency keys. If the call fails,
+   * or that worker or the run's node dies meanwhile, the label may or may not exist.
    */
   private String print(String order) {
-    return Workflow.task(LABEL, order).withDelivery(Delivery.AT_MOST_ONCE).call();
+    return Workflow.task(LABEL, order)
+        .withDelivery(Delivery.AT_MOST_ONCE)
+        .withTimeout(Duration.ofMinutes(1))
+        .call();
   }
 
   @Query

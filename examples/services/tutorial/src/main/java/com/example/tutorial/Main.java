@@ -4,6 +4,7 @@ import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Scanner;
 
 /** Runs a node, and checks out each order that is typed in. Arguments: name, address, peers. */
@@ -12,12 +13,14 @@ public final class Main {
 
   public static void main(String[] args) {
     String name = args[0];
+    Checkout.Shop shop = (request, key) -> System.out.println(request);
     try (RaftoralNode node =
         Raftoral.node(name)
             .listen(args[1])
             .peers(args[2])
             .dataDir(Path.of("data", name))
-            .register(Checkout.class)
+            .retention(Duration.ofDays(30))
+            .register(Checkout.class, shop)
             .start()) {
       Runtime.getRuntime().addShutdownHook(new Thread(node::close)); // on SIGTERM and Ctrl-C
       System.out.println(name + " is up. Type an order ID:");

@@ -22,14 +22,19 @@ class BuildFilesTest {
   @TempDir private Path directory;
 
   @ParameterizedTest
-  @CsvSource({"tutorial, \"charging", "shop, bank.charge("})
-  void aTestStopsInTheWorkflowAndItsSideEffect(String project, String effect) throws Exception {
+  @CsvSource({"tutorial, CheckoutTest, \"charging", "shop, OrdersTest, bank.charge("})
+  void aTestStopsInTheWorkflowAndItsSideEffect(String project, String test, String effect)
+      throws Exception {
     copy(project);
     try (var session =
         new DebugSession(
             directory,
-            jdwp -> maven("test", "-Dmaven.surefire.debug=" + jdwp + " -XX:TieredStopAtLevel=1"))) {
-      assertEquals("run", runTo(session, project, "= charge("));
+            jdwp ->
+                maven(
+                    "test",
+                    "-Dtest=" + test,
+                    "-Dmaven.surefire.debug=" + jdwp + " -XX:TieredStopAtLevel=1"))) {
+      assertEquals("run", runTo(session, project, "Workflow.saga("));
       assertEquals("charge", runTo(session, project, effect));
       session.runUntilOutput("BUILD SUCCESS");
     }
