@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import io.raftoral.server.CommandContext;
+import io.raftoral.simulation.junit.FaultPlan;
 import io.raftoral.simulation.server.ServerHistory;
 import io.raftoral.simulation.server.ServerSimulation;
 import io.raftoral.simulation.server.ServerStep;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.IntStream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -19,7 +21,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.RandomDistribution;
+import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tuple;
+import net.jqwik.api.statistics.Statistics;
 
 /** Tests the lock table on its own, and on three simulated servers. */
 class LockTableTest {
@@ -72,27 +76,60 @@ class LockTableTest {
             .toList());
   }
 
+  /**
+   * Steps cannot depend on responses, so they use the tokens that the first commands usually get.
+   */
+  private static List<String> earlyTokens() {
+    List<ServerStep> steps =
+        IntStream.range(0, 4).mapToObj(i -> submit(1, "acquire lock-" + i + " alice 1")).toList();
+    return ServerSimulation.of(LockTable::new).run(steps).operations().stream()
+        .map(operation -> new String(operation.output(), UTF_8).replace("granted ", ""))
+        .toList();
+  }
+
   @Provide
   Arbitrary<List<ServerStep>> steps() {
     Arbitrary<Integer> server = Arbitraries.integers().between(1, 3);
+    Arbitrary<String> lock = Arbitraries.of("db", "log");
+    Arbitrary<String> token = Arbitraries.of(earlyTokens());
+    Arbitrary<Integer> millis = Arbitraries.of(100, 2_000, 60_000);
     Arbitrary<String> command =
-        Arbitraries.of(
-            "acquire db alice 50", "acquire db bob 700", "acquire log bob 100", "nonsense");
+        Arbitraries.frequencyOf(
+            Tuple.of(
+                6,
+                Combinators.combine(lock, Arbitraries.of("alice", "bob"), millis)
+                    .as("acquire %s %s %d"::formatted)),
+            Tuple.of(8, Combinators.combine(lock, token, millis).as("renew %s %s %d"::formatted)),
+            Tuple.of(3, Combinators.combine(lock, token).as("release %s %s"::formatted)),
+            Tuple.of(1, Arbitraries.just("nonsense")));
     Arbitrary<Duration> time = Arbitraries.integers().between(0, 1_000).map(Duration::ofMillis);
     return Arbitraries.frequencyOf(
             Tuple.of(10, Combinators.combine(server, command).as(LockTableTest::submit)),
-            Tuple.of(3, server.map(id -> ServerStep.read(id, "db".getBytes(UTF_8)))),
-            Tuple.of(1, Combinators.combine(server, time).as(ServerStep::crash)),
             Tuple.of(
-                1, Combinators.combine(server.set().ofMaxSize(2), time).as(ServerStep::partition)),
+                2,
+                Combinators.combine(server, lock.map(name -> name.getBytes(UTF_8)))
+                    .as(ServerStep::read)),
             Tuple.of(1, time.map(ServerStep::advance)))
         .list()
         .ofMaxSize(60)
         .withSizeDistribution(RandomDistribution.uniform());
   }
 
-  @Property(tries = 50)
-  void locksAreLinearizable(@ForAll("steps") List<ServerStep> steps, @ForAll long seed) {
-    ServerSimulation.of(LockTable::new).seed(seed).run(steps).assertLinearizable();
+  @Property(tries = 100, seed = "1", shrinking = ShrinkingMode.FULL)
+  void aLockHasOneHolderWhoseTokenSurvivesFaults(
+      @ForAll("steps") List<ServerStep> steps, @ForAll FaultPlan faults) {
+    ServerHistory history = ServerSimulation.of(LockTable::new).faults(faults).run(steps);
+    history.assertLinearizable(new LockModel());
+
+    // Fails if the generated tokens never match.
+    history.operations().stream()
+        .filter(operation -> !operation.pending())
+        .forEach(
+            operation -> Statistics.collect(new String(operation.output(), UTF_8).split(" ")[0]));
+    Statistics.coverage(
+        responses -> {
+          responses.check("renewed").count(count -> count > 0);
+          responses.check("released").count(count -> count > 0);
+        });
   }
 }
