@@ -9,7 +9,7 @@ import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 
 /** A purchase that needs approval. Nodes run it, and clients use the class for typed calls. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow(edition = 3)
 public class Approval {
   /** The requested purchase. */
   public record Wish(String what, int cents) {}
@@ -18,13 +18,18 @@ public class Approval {
   @Replicated private String remark = "";
 
   public String run(Wish wish) {
-    Workflow.await(() -> !status.equals("WAITS"), Duration.ofDays(30));
+    if (!Workflow.await(() -> !status.equals("WAITS"), Duration.ofDays(30))) {
+      status = "EXPIRED";
+    }
     return wish.what() + ": " + status + remark;
   }
 
+  /** Only the first approval counts. */
   @Signal
   public void approve(String who) {
-    status = "APPROVED by " + who;
+    if (status.equals("WAITS")) {
+      status = "APPROVED by " + who;
+    }
   }
 
   @Update

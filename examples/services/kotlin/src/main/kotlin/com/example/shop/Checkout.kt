@@ -5,14 +5,14 @@ import io.raftoral.workflow.Workflow
 import io.raftoral.workflow.annotation.DistributedWorkflow
 import io.raftoral.workflow.annotation.Query
 import io.raftoral.workflow.annotation.Replicated
-import io.raftoral.workflow.annotation.Retry
 import io.raftoral.workflow.annotation.SideEffect
+import io.raftoral.workflow.annotation.SideEffectDefaults
 import io.raftoral.workflow.annotation.Signal
 import java.time.Duration
 
 data class Item(val sku: String, val cents: Long, val count: Int = 1)
 
-data class Order(val id: String, val items: List<Item>, val note: String? = null)
+data class Order(val id: String, val items: List<Item>, val card: String, val note: String? = null)
 
 /** How an order ended. */
 sealed interface Outcome {
@@ -23,23 +23,36 @@ sealed interface Outcome {
 
 class Declined(val code: Int) : Exception("declined with code $code")
 
-fun interface Bank {
+interface Bank {
+  /** Charges once for each key. */
   @Throws(Declined::class)
-  fun charge(cents: Long, card: String, key: String): String
+  fun charge(orderId: String, cents: Long, card: String, key: String): String
+
+  /** Also rejects a charge for the order that arrives later. */
+  fun refundIfCharged(orderId: String)
 }
 
-/** Charges an order, and waits for another card if one is declined. */
-@DistributedWorkflow(edition = 2)
+/** Charges an order, and waits for another card if one is declined. A cancellation refunds it. */
+@DistributedWorkflow(edition = 3)
+@SideEffectDefaults(timeout = "10s", notOn = [Declined::class])
 class Checkout(private val bank: Bank) {
-  @Replicated var card = "the first one"
+  @Replicated private var card = ""
   private val declined = ReplicatedList<Int>("declined")
 
   fun run(order: Order): Outcome {
+    card = order.card
+    return Workflow.saga<Outcome, Exception> { saga ->
+      saga.compensateWith { refund(order.id) }
+      pay(order)
+    }
+  }
+
+  private fun pay(order: Order): Outcome {
     val cents = order.items.sumOf { it.cents * it.count }
     while (true) {
       val tried = card
       try {
-        return Outcome.Paid(charge(cents, tried), cents) // runs on one node only; the outcome is checkpointed
+        return Outcome.Paid(charge(order.id, cents, tried), cents) // runs on one node only; the outcome is checkpointed
       } catch (e: Declined) {
         declined += e.code
         if (!Workflow.await({ card != tried }, Duration.ofDays(1))) return Outcome.Expired
@@ -47,8 +60,10 @@ class Checkout(private val bank: Bank) {
     }
   }
 
-  @SideEffect(retry = Retry(attempts = 3, backoff = "1s", notOn = [Declined::class]))
-  private fun charge(cents: Long, from: String): String = bank.charge(cents, from, Workflow.operationKey())
+  @SideEffect
+  private fun charge(orderId: String, cents: Long, from: String): String = bank.charge(orderId, cents, from, Workflow.idempotencyKey())
+
+  @SideEffect private fun refund(orderId: String) = bank.refundIfCharged(orderId)
 
   @Signal fun useCard(other: String) {
     card = other

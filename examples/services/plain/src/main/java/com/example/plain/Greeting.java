@@ -5,7 +5,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow(edition = 3)
 public class Greeting {
   @Replicated private int greeted;
 
@@ -20,7 +20,7 @@ public class Greeting {
     return greeting + " (" + greeted + ")";
   }
 
-  @SideEffect
+  @SideEffect(timeout = "10s", notOn = NameTooLong.class)
   private String greet(String whom) {
     if (whom.length() > 20) {
       throw new NameTooLong(20);

@@ -4,6 +4,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /** Runs a greeting workflow on a single node: {@code Main DIRECTORY WHOM}. */
 public final class Main {
@@ -16,6 +17,8 @@ public final class Main {
             .peers("n1=127.0.0.1:0")
             .dataDir(Path.of(args[0]))
             .owners(Owners.EVERY_NODE)
+            .avoidSlowNodes(true)
+            .retention(Duration.ofDays(30))
             .register(Greeting.class)
             .start()) {
       System.out.println(

@@ -24,12 +24,13 @@ public class Invoices {
   record Invoice(@JsonProperty("order_id") String orderId, String renderer) {}
 
   static final TaskType<String, Invoice> RENDER =
-      TaskType.of("render", String.class, Invoice.class).withRetry(RetryPolicy.NONE);
+      TaskType.of("render", String.class, Invoice.class)
+          .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
-  @DistributedWorkflow(name = "invoice", edition = 2)
+  @DistributedWorkflow(name = "invoice", edition = 3)
   static class Invoicing {
     public Invoice run(String orderId) {
-      return Workflow.task(RENDER, orderId).call();
+      return Workflow.task(RENDER, orderId).withTimeout(Duration.ofMinutes(1)).call();
     }
   }
 

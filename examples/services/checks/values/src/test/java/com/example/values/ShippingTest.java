@@ -30,7 +30,7 @@ class ShippingTest {
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3)
             .register(Shipping.class)
-            .worker(worker -> worker.handle(Shipping.CHARGE, (amount, effect) -> amount))
+            .worker(worker -> worker.handle(Shipping.APPRAISE, (amount, effect) -> amount))
             .build()
             .open()) {
       assertEquals(SHIPMENT, cluster.start(Shipping::run, "o-1", ORDER).result());
@@ -51,7 +51,8 @@ class ShippingTest {
             RaftoralClient.connect(List.of(node.address()), Duration.ofMinutes(1))) {
       var run = client.start(Shipping::run, "o-1", ORDER);
       client.backup(backup, false);
-      try (Worker _ = client.worker().handle(Shipping.CHARGE, (amount, effect) -> amount).start()) {
+      try (Worker _ =
+          client.worker().handle(Shipping.APPRAISE, (amount, effect) -> amount).start()) {
         assertEquals(SHIPMENT, run.result());
       }
     }
