@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * database is enough.
  *
  * <pre>{@code
- * @SideEffect private Receipt book(Order order) {
+ * @SideEffect(timeout = "10s")
+ * private Receipt book(Order order) {
  *   return transactions.once(Receipt.class, connection -> { … insert, update …; return receipt; });
  * }
  * }</pre>

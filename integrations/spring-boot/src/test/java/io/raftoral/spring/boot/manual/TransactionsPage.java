@@ -4,12 +4,13 @@ import io.raftoral.transactions.StartDispatcher;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.transaction.annotation.Transactional;
 
 /** The examples of docs/transactions.md. */
@@ -27,35 +28,6 @@ interface TransactionsPage {
   }
 
   void insert(Connection connection, Order order) throws SQLException;
-
-  @DistributedWorkflow(edition = 3)
-  public class Checkout {
-    private final Transactions transactions;
-
-    public Checkout(Transactions transactions) {
-      this.transactions = transactions;
-    }
-
-    public Receipt run(Order order) {
-      return book(order);
-    }
-
-    @SideEffect(timeout = "10s")
-    private Receipt book(Order order) {
-      return transactions.once(
-          Receipt.class,
-          connection -> {
-            try (PreparedStatement insert =
-                connection.prepareStatement(
-                    "INSERT INTO payments (order_id, cents) VALUES (?, ?)")) {
-              insert.setString(1, order.id());
-              insert.setInt(2, order.cents());
-              insert.executeUpdate();
-            }
-            return new Receipt(order.id(), order.cents());
-          });
-    }
-  }
 
   default void register(NodeBuilder builder, DataSource dataSource) {
     Transactions transactions = Transactions.of(dataSource);
@@ -83,20 +55,20 @@ interface TransactionsPage {
   }
 
   @DistributedWorkflow(edition = 3)
-  class Booking {
+  class Checkout {
     private final Transactions transactions;
     private final Payments payments;
 
-    Booking(Transactions transactions, Payments payments) {
+    Checkout(Transactions transactions, Payments payments) {
       this.transactions = transactions;
       this.payments = payments;
     }
 
     public Receipt run(Order order) {
-      return book(order);
+      return Workflow.shielded(() -> book(order));
     }
 
-    @SideEffect(timeout = "10s")
+    @SideEffect(timeout = "10s", notOn = DataIntegrityViolationException.class)
     private Receipt book(Order order) {
       return transactions.once(Receipt.class, connection -> payments.pay(order));
     }
