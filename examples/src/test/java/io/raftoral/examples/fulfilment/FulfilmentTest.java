@@ -153,9 +153,12 @@ class FulfilmentTest {
         .survivesCancellation();
   }
 
-  @Property(tries = 15, seed = "1", shrinking = ShrinkingMode.FULL)
+  @Property(tries = 25, seed = "1", shrinking = ShrinkingMode.FULL)
   void anOrderIsPaidAndShippedOnceOrNotAtAll(
-      @ForAll FaultPlan faults, @ForAll @IntRange(max = 10) int cancelAfterSeconds) {
+      @ForAll FaultPlan faults,
+      @ForAll boolean changesOrder,
+      @ForAll boolean cancels,
+      @ForAll @IntRange(max = 10) int cancelAfterSeconds) {
     FakeShop shop = new FakeShop();
     shop.latency = Duration.ofMillis(1_500);
     VirtualCluster.of(3)
@@ -164,13 +167,18 @@ class FulfilmentTest {
         .faults(faults)
         .run(
             cluster -> {
-              var run =
-                  cluster.start(
-                      Fulfilment::run, "order-42", new Order("42", 1999, "expired", "home"));
-              run.update(Fulfilment::redirect, "office");
-              run.signal(Fulfilment::useCard, "visa");
+              Order order =
+                  changesOrder
+                      ? new Order("42", 1999, "expired", "home")
+                      : new Order("42", 1999, "visa", "office");
+              var run = cluster.start(Fulfilment::run, "order-42", order);
+              if (changesOrder) {
+                run.update(Fulfilment::redirect, "office");
+                run.signal(Fulfilment::useCard, "visa");
+              }
               cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
-              boolean completed = completesDespiteCancellation(run);
+              if (cancels) cancel(run);
+              boolean completed = completes(run);
 
               assertThat(shop.balance()).isEqualTo(completed ? 1999 : 0);
               assertThat(List.copyOf(shop.parcels.values()))
@@ -179,12 +187,15 @@ class FulfilmentTest {
             });
   }
 
-  private static boolean completesDespiteCancellation(SimulatedRun<?> run) {
+  private static void cancel(SimulatedRun<?> run) {
     try {
       run.cancel("changed my mind");
     } catch (RefusedException tooLate) {
       assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
     }
+  }
+
+  private static boolean completes(SimulatedRun<?> run) {
     try {
       run.result();
       return true;

@@ -2,32 +2,27 @@ package io.raftoral.examples.manual;
 
 import static io.raftoral.workflow.Delivery.AT_MOST_ONCE;
 
+import io.raftoral.examples.manual.Bank.Order;
+import io.raftoral.examples.manual.Bank.Receipt;
+import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
-import java.util.List;
-import java.util.Optional;
 
 /** The examples of docs/annotations.md. */
 interface AnnotationsPage {
-  record Order(String account, String card) {}
+  class Payments {
+    private final Bank bank;
 
-  record Receipt(String id) {}
+    Payments(Bank bank) {
+      this.bank = bank;
+    }
 
-  interface Bank {
-
-    Receipt charge(Order order, String key);
-
-    Receipt transfer(Order order, String key);
-
-    Optional<Receipt> find(String key);
-  }
-
-  interface Payments {
-    @SideEffect(timeout = "10s")
-    Receipt charge(Order order);
+    @SideEffect(timeout = "10s", notOn = CardDeclinedException.class)
+    public Receipt charge(Order order) {
+      return bank.charge(order, Workflow.idempotencyKey());
+    }
   }
 
   @DistributedWorkflow(edition = 3)
@@ -39,7 +34,31 @@ interface AnnotationsPage {
     }
 
     public Receipt run(Order order) {
-      return payments.charge(order);
+      return Workflow.shielded(() -> payments.charge(order));
+    }
+  }
+
+  @DistributedWorkflow(edition = 3)
+  class Transfer {
+    private final Bank bank;
+
+    Transfer(Bank bank) {
+      this.bank = bank;
+    }
+
+    public Receipt run(Order order) {
+      return transfer(order);
+    }
+
+    @SideEffect(delivery = AT_MOST_ONCE, verify = "find", timeout = "10s")
+    private Receipt transfer(Order order) {
+      return bank.transfer(order, Workflow.idempotencyKey());
+    }
+
+    Verified<Receipt> find(Order order) {
+      return bank.find(Workflow.idempotencyKey())
+          .map(Verified::happened)
+          .orElse(Verified.unknown());
     }
   }
 
@@ -51,26 +70,15 @@ interface AnnotationsPage {
       this.bank = bank;
     }
 
-    public List<Receipt> run(Order order) {
-      return List.of(transfer(order), charge(order));
+    public Receipt run(Order order) {
+      return Workflow.shielded(() -> charge(order));
     }
 
     @SideEffect(
-        delivery = AT_MOST_ONCE,
-        verify = "find",
-        retry = @Retry(attempts = 3, backoff = "1s"),
-        totalTimeout = "10m")
-    private Receipt transfer(Order order) {
-      return bank.transfer(order, Workflow.idempotencyKey());
-    }
-
-    Verified<Receipt> find(Order order) {
-      return bank.find(Workflow.idempotencyKey())
-          .map(Verified::happened)
-          .orElse(Verified.unknown());
-    }
-
-    @SideEffect(timeout = "10s", limit = "bank", limitKey = "accountOf")
+        timeout = "10s",
+        notOn = CardDeclinedException.class,
+        limit = "bank",
+        limitKey = "accountOf")
     private Receipt charge(Order order) {
       return bank.charge(order, Workflow.idempotencyKey());
     }

@@ -37,13 +37,15 @@ class LayoutsTest {
           .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(100)));
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   public static class Invoicing {
     private boolean approved;
 
     public String run(boolean rendered) {
       Workflow.await(() -> approved);
-      return rendered ? Workflow.task(RENDER, "invoice").call() : "sent";
+      return rendered
+          ? Workflow.task(RENDER, "invoice").withTimeout(Duration.ofMinutes(1)).call()
+          : "sent";
     }
 
     @Signal

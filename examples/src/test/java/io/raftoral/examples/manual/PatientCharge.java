@@ -2,7 +2,8 @@ package io.raftoral.examples.manual;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.raftoral.examples.fulfilment.Fulfilment;
+import io.raftoral.examples.manual.Bank.Order;
+import io.raftoral.examples.manual.Bank.Receipt;
 import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
@@ -12,23 +13,23 @@ import java.util.UUID;
 
 /** The examples of a short key and a waiting step in docs/side-effects.md. */
 @DistributedWorkflow(edition = 3)
-public class PatientCharge {
-  private final Fulfilment.Shop shop;
+class PatientCharge {
+  private final Bank bank;
 
-  public PatientCharge(Fulfilment.Shop shop) {
-    this.shop = shop;
+  PatientCharge(Bank bank) {
+    this.bank = bank;
   }
 
-  public void run(Fulfilment.Order order) {
-    charge(order);
+  public Receipt run(Order order) {
+    return Workflow.shielded(() -> charge(order));
   }
 
   @SideEffect(
       timeout = "10s",
       notOn = CardDeclinedException.class,
       retry = @Retry(attempts = 100, maxBackoff = "15m", thenWait = true))
-  private void charge(Fulfilment.Order order) {
+  private Receipt charge(Order order) {
     String key = UUID.nameUUIDFromBytes(Workflow.idempotencyKey().getBytes(UTF_8)).toString();
-    shop.charge(order.id(), order.cents(), order.card(), key);
+    return bank.charge(order, key);
   }
 }

@@ -15,7 +15,7 @@ interface PythonWorkerPage {
           .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
   default int count(Book book) {
-    int words = Workflow.task(COUNT_WORDS, book).call();
+    int words = Workflow.task(COUNT_WORDS, book).withTimeout(Duration.ofMinutes(2)).call();
     return words;
   }
 }

@@ -1,5 +1,8 @@
 package io.raftoral.examples.manual;
 
+import io.raftoral.examples.manual.Bank.Order;
+import io.raftoral.examples.manual.Bank.Receipt;
+import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
@@ -11,12 +14,6 @@ import java.time.Duration;
 
 /** The examples of docs/queues.md. */
 interface QueuesPage {
-  record Order(String customer, String account) {}
-
-  interface Bank {
-    String charge(Order order, String key);
-  }
-
   default void startInQueue(RaftoralClient client, Order order) {
     client
         .queues()
@@ -25,7 +22,7 @@ interface QueuesPage {
             QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1));
 
     StartOptions options =
-        StartOptions.DEFAULT.withQueue(QueueEntry.in("payments").withKey(order.customer()));
+        StartOptions.DEFAULT.withQueue(QueueEntry.in("payments").withKey(order.account()));
     client.with(options).start(Checkout::run, "order-42", order);
   }
 
@@ -37,12 +34,12 @@ interface QueuesPage {
       this.bank = bank;
     }
 
-    public String run(Order order) {
-      return charge(order);
+    public Receipt run(Order order) {
+      return Workflow.shielded(() -> charge(order));
     }
 
-    @SideEffect(timeout = "10s", limit = "bank")
-    private String charge(Order order) {
+    @SideEffect(timeout = "10s", notOn = CardDeclinedException.class, limit = "bank")
+    private Receipt charge(Order order) {
       return bank.charge(order, Workflow.idempotencyKey());
     }
   }

@@ -9,19 +9,18 @@ import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.InterceptedRun;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.StartOptions;
-import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowInterceptor;
@@ -112,9 +111,9 @@ interface WorkflowsPage {
 
   long copy(String source, long from, LongConsumer progress);
 
-  String bookHotel();
+  int hotelPrice();
 
-  String bookFlight();
+  int flightPrice();
 
   void use(String result);
 
@@ -128,10 +127,14 @@ interface WorkflowsPage {
     }
   }
 
-  default void signalWithStart(RaftoralClient client, ConsumerRecord<String, Order> message) {
+  static void signalWithStart(RaftoralClient client, ConsumerRecord<String, String> message) {
     String requestId = message.topic() + "-" + message.partition() + "-" + message.offset();
     client
-        .with(StartOptions.DEFAULT.withSignal("add", message.value()).withRequestId(requestId))
+        .with(
+            StartOptions.DEFAULT
+                .withSignal("add", message.value())
+                .withRequestId(requestId)
+                .withIdReuse(IdReuse.IF_ENDED))
         .start(Basket::run, "basket-" + message.key(), message.key());
   }
 
@@ -156,8 +159,9 @@ interface WorkflowsPage {
   class Basket {
     @Replicated private int items;
 
-    public void run(String customer) {
+    public int run(String customer) {
       Workflow.sleep(Duration.ofDays(1));
+      return items;
     }
 
     @Update
@@ -170,17 +174,6 @@ interface WorkflowsPage {
     int items =
         client.startAndUpdate(Basket::run, "basket-" + customer, customer, Basket::add, item);
     return items;
-  }
-
-  String sendMail(String address, String key);
-
-  default void jobs(NodeBuilder builder, RaftoralClient client, String address) {
-    TaskType<String, String> welcome =
-        TaskType.of("welcome", String.class, String.class)
-            .withRetry(RetryPolicy.exponential(10, Duration.ofSeconds(1)));
-    builder.register(welcome.asJob((to, effect) -> sendMail(to, effect.operationKey())));
-
-    client.startJob(welcome, "welcome-" + address, address);
   }
 
   @DistributedWorkflow(name = "ShippedCheckout", edition = 3)
@@ -198,9 +191,9 @@ interface WorkflowsPage {
     }
   }
 
-  default List<String> branches() {
-    List<String> bookings = Workflow.all(List.of(this::bookHotel, this::bookFlight));
-    return bookings;
+  default List<Integer> branches() {
+    List<Integer> prices = Workflow.all(List.of(this::hotelPrice, this::flightPrice));
+    return prices;
   }
 
   default void children() {
@@ -212,18 +205,22 @@ interface WorkflowsPage {
 
   default void schedule(RaftoralClient client, String input, Instant monday, Instant friday) {
     Schedules schedules = client.schedules();
+    ScheduleOptions options =
+        ScheduleOptions.DEFAULT
+            .withRunTimeout(Duration.ofHours(4))
+            .withCatchUp(Duration.ofHours(12));
     schedules.put(
         "report",
         ScheduleTiming.cron("0 6 * * MON-FRI", ZoneId.of("Europe/Paris")),
         Report::run,
         input,
-        ScheduleOptions.DEFAULT);
+        options);
     schedules.put(
         "cleanup",
         ScheduleTiming.every(Duration.ofHours(6)),
         Cleanup::run,
         36,
-        ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.BUFFER_ONE));
+        options.withOverlap(OverlapPolicy.BUFFER_ONE));
     schedules.backfill("report", monday, friday);
     Instant start = Instant.parse("2027-01-04T09:00:00Z");
     schedules.put(
@@ -231,7 +228,7 @@ interface WorkflowsPage {
         ScheduleTiming.every(Duration.ofDays(7)),
         Report::run,
         input,
-        ScheduleOptions.DEFAULT.withStart(start).withEnd(start.plus(Duration.ofDays(28))));
+        options.withStart(start).withEnd(start.plus(Duration.ofDays(28))));
   }
 
   default void list(RaftoralClient client) {

@@ -1,6 +1,5 @@
 package io.raftoral.spring.ai.manual;
 
-import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -11,9 +10,7 @@ import org.springframework.web.client.HttpClientErrorException;
 interface AnnotationsPage {
   record Order(String id) {}
 
-  record Receipt(String id) {
-    static final Receipt DECLINED = new Receipt("declined");
-  }
+  record Receipt(String id) {}
 
   interface BankClient {
     Receipt post(Order order, String key);
@@ -24,29 +21,6 @@ interface AnnotationsPage {
 
     Declined(int status, @Nullable String message) {
       super(status + " " + message);
-    }
-  }
-
-  @DistributedWorkflow(edition = 3)
-  class TestsTheRecordedType {
-    private final BankClient client;
-
-    TestsTheRecordedType(BankClient client) {
-      this.client = client;
-    }
-
-    public Receipt run(Order order) {
-      try {
-        return charge(order);
-      } catch (SideEffectFailedException e) {
-        if (e.isA(HttpClientErrorException.class)) return Receipt.DECLINED;
-        throw e;
-      }
-    }
-
-    @SideEffect(timeout = "10s", notOn = HttpClientErrorException.class)
-    Receipt charge(Order order) {
-      return client.post(order, Workflow.idempotencyKey());
     }
   }
 
@@ -67,6 +41,7 @@ interface AnnotationsPage {
       try {
         return client.post(order, Workflow.idempotencyKey());
       } catch (HttpClientErrorException e) {
+        if (e.getStatusCode().value() != 402) throw e;
         throw new Declined(e.getStatusCode().value(), e.getMessage());
       }
     }
