@@ -34,9 +34,12 @@ export function sitePath(file) {
   return file.replace(/^\./, '').replace(/README\.md$/, 'index.md');
 }
 
-/** Returns the sections of docs/README.md, which defines the sidebar and llms.txt. */
+/** Returns the sections of the sidebar and of llms.txt: those of docs/README.md, and the release notes. */
 export function contents() {
-  return read('docs/README.md')
+  const releases = listFiles('docs/releases/*.md')
+    .map(file => ({ title: posix.basename(file, '.md'), file }))
+    .sort((a, b) => b.title.localeCompare(a.title, 'en', { numeric: true }));
+  const manual = read('docs/README.md')
     .split(/^## /m)
     .slice(1)
     .map(section => ({
@@ -46,4 +49,5 @@ export function contents() {
         file: posix.join('docs', link),
       })),
     }));
+  return [...manual, { title: 'Release notes', pages: releases }];
 }
