@@ -105,7 +105,7 @@ class ManualCheckoutTest {
 
   @ParameterizedTest
   @EnumSource(names = {"REQUEST_LOST", "ANSWER_LOST"})
-  void theNextAttemptResolvesACommitInDoubt(FaultySource.Fault fault) {
+  void theNextAttemptResolvesACommitInDoubtDespiteACancellation(FaultySource.Fault fault) {
     AtomicInteger connections = new AtomicInteger();
     FaultySource source =
         new FaultySource(
@@ -118,8 +118,11 @@ class ManualCheckoutTest {
     Transactions impatient = Transactions.of(source).withPatience(Duration.ofNanos(1));
     try (VirtualCluster cluster =
         VirtualCluster.of(1).register(Page.Checkout.class, impatient).open()) {
-      assertThat(cluster.start(Page.Checkout::run, "order-42", ORDER).result())
-          .isEqualTo(new Receipt("42", 1999));
+      var run = cluster.start(Page.Checkout::run, "order-42", ORDER);
+      cluster.advance(Duration.ofMillis(100));
+      run.cancel("during the backoff");
+
+      assertThat(run.result()).isEqualTo(new Receipt("42", 1999));
       assertThat(cluster.client().history("order-42").toList().toString())
           .contains("may have committed");
     }
