@@ -92,6 +92,14 @@ final class Laws {
 
   // Restarts at the suggested point
 
+  /** In a cancelled run, {@code continueAsNew} throws the cancellation without a journal entry. */
+  private static boolean isThrownByOwnCode(Run run, Note caught) {
+    return caught.detail().endsWith("throw")
+        || (caught.detail().equals("cancelled")
+            && run.notes("continuing").stream()
+                .anyMatch(call -> isWithin(call.tag(), caught.tag())));
+  }
+
   private void checkRestart(Run source, Run next) {
     List<String> executed = calls(next).toList();
     List<String> compensatedBodies =
@@ -114,7 +122,7 @@ final class Laws {
                   .anyMatch(
                       note ->
                           note.tag().endsWith("/1undo")
-                              && note.detail().endsWith("throw")
+                              && isThrownByOwnCode(source, note)
                               && isWithin(tag, note.tag().replaceFirst("1undo$", "0body")));
       require(
           isReported
