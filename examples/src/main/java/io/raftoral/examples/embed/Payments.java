@@ -7,14 +7,14 @@ interface Payments {
   /** Charges the order once per key, and returns the receipt. */
   String charge(Order order, String idempotencyKey);
 
-  /** Refunds the order, or does nothing if it was not charged. */
+  /** Refunds the order if it was charged, and rejects a charge that arrives later. */
   void refundIfCharged(Order order);
 
   /** Accepts every charge, and moves no money. */
   final class Demo implements Payments {
     @Override
     public String charge(Order order, String idempotencyKey) {
-      return EmbeddingExample.Bank.charge(order.cents(), idempotencyKey);
+      return "receipt for " + order.cents() + " cents, key " + idempotencyKey;
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.raftoral.simulation.junit.SimulatedCall;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.WorkflowFailedException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -111,6 +112,7 @@ class CheckoutOutagesTest {
   void aDeclinedCardFailsTheRunWithoutWaitingForAnOperator() {
     payments.declines = true;
     assertThatThrownBy(cluster.start(Checkout::run, "order-42", order)::result)
+        .isInstanceOf(WorkflowFailedException.class)
         .hasMessageContaining("declined");
   }
 

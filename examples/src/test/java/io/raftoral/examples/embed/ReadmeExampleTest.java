@@ -17,16 +17,16 @@ class ReadmeExampleTest {
 
   @Test
   void oneNodeRunsBothWorkflows(@TempDir Path dir) {
+    var type = EmbeddingExample.type(new Payments.Demo());
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(dir)
-            .register(EmbeddingExample.CHECKOUT)
+            .register(type)
             .register(Checkout.class, new Payments.Demo())
             .start()) {
-      var plain =
-          node.client().start(EmbeddingExample.CHECKOUT, "order-41", new Order("order-41", 1999));
+      var plain = node.client().start(type, "order-41", new Order("order-41", 1999));
       TypedRun<Checkout, String> run =
           node.client().start(Checkout::run, "order-42", new Order("order-42", 1999));
       assertThat(run.query(Checkout::status)).isIn("NEW", "PAID");
