@@ -1,7 +1,7 @@
 package io.raftoral.cli.demo;
 
 import io.raftoral.benchmarks.load.FreePorts;
-import io.raftoral.examples.orders.Shop;
+import io.raftoral.examples.orders.FakeShop;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.Ledger;
 import io.raftoral.raft.BootstrapPolicy;
@@ -77,7 +77,7 @@ final class DemoCluster implements AutoCloseable {
             .owners(Owners.EVERY_NODE)
             .listener(listener);
     SampleWorkflows.all(ledger, SERVICE_LATENCY).forEach(builder::register);
-    builder.register(WorkflowType.of(DemoOrder.class, new Shop(ledger, SERVICE_LATENCY)));
+    builder.register(WorkflowType.of(DemoOrder.class, new FakeShop(ledger, SERVICE_LATENCY)));
     RaftoralNode node = builder.start();
     nodes.put(name, node);
     listeners.put(name, listener);

@@ -6,20 +6,19 @@ import io.raftoral.examples.orders.OrderReceipt;
 import io.raftoral.examples.orders.OrderStatus;
 import io.raftoral.examples.orders.Shop;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import java.io.IOException;
 
 /**
  * The demo's workflow. Unlike {@link OrderFulfilment}, it fails if the order cannot be paid, so
  * that the console lists the run as failed and offers to restart it.
  */
-@DistributedWorkflow(name = "order", searchable = "customer", edition = 2)
+@DistributedWorkflow(name = "order", searchable = "customer", edition = 3)
 class DemoOrder extends OrderFulfilment {
   DemoOrder(Shop shop) {
     super(shop);
   }
 
   @Override
-  public OrderReceipt run(Order order) throws IOException, InterruptedException {
+  public OrderReceipt run(Order order) {
     OrderReceipt receipt = super.run(order);
     if (receipt.status() == OrderStatus.CANCELLED) {
       throw new NotPaidException(receipt.note() + " for " + receipt.orderId());

@@ -1,6 +1,6 @@
 package io.raftoral.cli.storm;
 
-import io.raftoral.examples.samples.Errand;
+import io.raftoral.examples.load.Errand;
 import io.raftoral.workflow.HistoryEntry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.raftoral.cli.storm;
 import io.raftoral.cli.process.NodeProcesses;
 import io.raftoral.cli.text.Counted;
 import io.raftoral.cli.text.EventLog;
-import io.raftoral.examples.samples.Errand;
+import io.raftoral.examples.load.Errand;
 import io.raftoral.examples.service.LedgerServer;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ClusterStatus;

@@ -2,7 +2,7 @@ package io.raftoral.cli.storm;
 
 import io.raftoral.cli.text.EventLog;
 import io.raftoral.cli.text.Screen;
-import io.raftoral.examples.samples.Errand;
+import io.raftoral.examples.load.Errand;
 import io.raftoral.workflow.Owners;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.raftoral.cli.storm;
 
 import io.raftoral.cli.text.Counted;
-import io.raftoral.examples.samples.Errand;
+import io.raftoral.examples.load.Errand;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;

@@ -2,7 +2,7 @@ package io.raftoral.cli.storm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.examples.samples.Errand;
+import io.raftoral.examples.load.Errand;
 import io.raftoral.examples.service.ServiceCall;
 import io.raftoral.workflow.HistoryEntry;
 import java.time.Instant;

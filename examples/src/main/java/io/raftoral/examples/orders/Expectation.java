@@ -28,7 +28,7 @@ public record Expectation(OrderStatus status, Map<String, Integer> calls, int ch
     OrderStatus status = paid ? OrderStatus.SHIPPED : OrderStatus.CANCELLED;
     Map<String, Integer> calls = new TreeMap<>();
     calls.put(OrderFulfilment.RESERVE, 1);
-    calls.put(OrderFulfilment.CHARGE, charges);
+    calls.put(OrderFulfilment.CHARGE, 1);
     calls.put(paid ? OrderFulfilment.SHIP : OrderFulfilment.RELEASE, 1);
     OrderStatus expected = order.expected() == null ? status : order.expected();
     return new Expectation(expected, calls, checkpoints(order, charges, paid));

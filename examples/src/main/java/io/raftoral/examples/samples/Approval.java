@@ -1,11 +1,9 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.examples.service.Outside;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
@@ -16,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Asks each approver in turn for a decision, with a timeout. The request is rejected if nobody
  * responds.
  */
-@DistributedWorkflow(name = "approval", edition = 2)
+@DistributedWorkflow(name = "approval", edition = 3)
 public class Approval {
   /**
    * An approval request.
@@ -29,12 +27,17 @@ public class Approval {
   /** An approver's decision. */
   public record Decision(String by, boolean approved) {}
 
-  private final Outside outside;
+  /** The mail service, which executes each idempotency key once. */
+  public interface Mailer {
+    void askForApproval(String approver, String what, String key);
+  }
+
+  private final Mailer mailer;
   @Replicated private @Nullable Decision decision;
   @Replicated private String waitsFor = "";
 
-  Approval(Outside outside) {
-    this.outside = outside;
+  Approval(Mailer mailer) {
+    this.mailer = mailer;
   }
 
   public Decision run(Request request) {
@@ -49,9 +52,9 @@ public class Approval {
     return decision == null ? new Decision("nobody", false) : decision;
   }
 
-  @SideEffect(retry = @Retry(attempts = 10, backoff = "5s"))
+  @SideEffect(timeout = "10s")
   private void mail(String approver, String what) {
-    outside.ask("mail to " + approver + ": " + what + "?");
+    mailer.askForApproval(approver, what, Workflow.idempotencyKey());
   }
 
   /** Records the first decision, and ignores later ones. */

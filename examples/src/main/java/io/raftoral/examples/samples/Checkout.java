@@ -1,70 +1,102 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.examples.service.Outside;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 
 /**
  * Charges a card and ships the order. A declined payment is retried every ten minutes, or as soon
- * as the customer supplies another card.
+ * as the customer supplies another card. If the run fails or is cancelled, the order is refunded.
  */
-@DistributedWorkflow(name = "checkout", edition = 2)
+@DistributedWorkflow(name = "checkout", edition = 3)
+@SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Checkout {
   /**
    * The workflow's input.
    *
-   * @param card declined if it begins with "bad"
+   * @param card the fake shop declines one that begins with "bad"
    */
   public record Order(String item, int cents, String card) {}
 
   /** The workflow's result. */
   public record Receipt(String payment, String parcel, int attempts) {}
 
-  private final Outside outside;
+  /** The services, which execute each idempotency key once. */
+  public interface Shop {
+    /** Returns the payment's reference, or throws {@link CardDeclinedException}. */
+    String charge(String orderId, int cents, String card, String key);
+
+    /** Refunds the order if it was charged, and rejects a charge that arrives later. */
+    void refundIfCharged(String orderId);
+
+    String ship(String orderId, String item, String key);
+
+    /** Recalls the parcel if it was sent, and rejects a shipment that arrives later. */
+    void recallIfShipped(String orderId);
+  }
+
+  private final Shop shop;
   @Replicated private int attempts;
   @Replicated private String card = "";
   @Replicated private String status = "new";
 
-  Checkout(Outside outside) {
-    this.outside = outside;
+  Checkout(Shop shop) {
+    this.shop = shop;
   }
 
   public Receipt run(Order order) {
     card = order.card();
+    return Workflow.saga(
+        saga -> {
+          saga.compensateWith(
+              () -> {
+                refund();
+                if (status.equals("paid")) status = "refunded";
+              });
+          String payment = pay(order);
+          status = "paid";
+          saga.compensateWith(this::recall);
+          return new Receipt(payment, ship(order.item()), attempts);
+        });
+  }
+
+  private String pay(Order order) {
     while (true) {
       attempts++;
       String tried = card;
       try {
-        String payment = charge(order.cents(), tried);
-        status = "paid";
-        return new Receipt(payment, ship(order.item()), attempts);
+        return charge(order.cents(), tried);
       } catch (CardDeclinedException e) {
         status = tried + " was declined";
-        if (attempts == 5) {
-          throw e;
-        }
+        if (attempts == 5) throw e;
         Workflow.await(() -> !card.equals(tried), Duration.ofMinutes(10));
       }
     }
   }
 
-  @SideEffect(timeout = "10s")
+  @SideEffect
   private String charge(int cents, String from) {
-    if (from.startsWith("bad")) {
-      throw new CardDeclinedException(from + " was declined");
-    }
-    return outside.ask(cents + " cents from " + from);
+    return shop.charge(Workflow.id(), cents, from, Workflow.idempotencyKey());
   }
 
-  @SideEffect(retry = @Retry(attempts = 5, backoff = "1s"))
+  @SideEffect
   private String ship(String item) {
-    return outside.ask(item);
+    return shop.ship(Workflow.id(), item, Workflow.idempotencyKey());
+  }
+
+  @SideEffect
+  private void refund() {
+    shop.refundIfCharged(Workflow.id());
+  }
+
+  @SideEffect
+  private void recall() {
+    shop.recallIfShipped(Workflow.id());
   }
 
   /** Switches to another card. */

@@ -1,24 +1,27 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.examples.service.Outside;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.time.ZoneOffset;
 
 /** A nightly cleanup, which may still be running when the next one is due. */
-@DistributedWorkflow(name = "cleanup", edition = 2)
+@DistributedWorkflow(name = "cleanup", edition = 3)
 public class Cleanup {
-  private final Outside outside;
+  /** Deleting expired files twice does no harm, so it needs no idempotency key. */
+  public interface Storage {
+    void deleteExpiredFiles();
+  }
 
-  Cleanup(Outside outside) {
-    this.outside = outside;
+  private final Storage storage;
+
+  Cleanup(Storage storage) {
+    this.storage = storage;
   }
 
   /**
@@ -28,12 +31,15 @@ public class Cleanup {
    * @param hours the duration of each run
    */
   public static void everyNight(Schedules schedules, OverlapPolicy overlap, int hours) {
-    schedules.create(
+    schedules.put(
         "cleanup",
         ScheduleTiming.cron("0 2 * * *", ZoneOffset.UTC),
         Cleanup::run,
         hours,
-        ScheduleOptions.DEFAULT.withOverlap(overlap));
+        ScheduleOptions.DEFAULT
+            .withOverlap(overlap)
+            .withRunTimeout(Duration.ofHours(hours + 4L)) // ends a run that is stuck
+            .withCatchUp(Duration.ofHours(12)));
   }
 
   public void run(int hours) {
@@ -43,8 +49,8 @@ public class Cleanup {
     }
   }
 
-  @SideEffect(retry = @Retry(attempts = 3, backoff = "1m"))
+  @SideEffect(timeout = "10s")
   private void tidy() {
-    outside.ask("tidy for an hour");
+    storage.deleteExpiredFiles();
   }
 }

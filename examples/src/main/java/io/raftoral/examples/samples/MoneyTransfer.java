@@ -1,55 +1,71 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.examples.service.Outside;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 
 /** Moves money from one account to another, or leaves both as they were. */
-@DistributedWorkflow(name = "money-transfer", edition = 2)
+@DistributedWorkflow(name = "money-transfer", version = 2, edition = 3)
+@SideEffectDefaults(timeout = "10s")
 public class MoneyTransfer {
   /**
    * The workflow's input.
    *
-   * @param to the target account, which rejects deposits if it begins with "closed"
+   * @param to the target account; the fake bank rejects one that begins with "closed"
    */
   public record Transfer(String from, String to, int cents) {}
 
   /** The bank's references. */
   public record Receipt(String withdrawal, String deposit) {}
 
-  private final Outside outside;
+  /** The bank, which executes each idempotency key once. */
+  public interface Bank {
+    String withdraw(String transferId, String account, int cents, String key);
 
-  MoneyTransfer(Outside outside) {
-    this.outside = outside;
+    /** Throws {@link IllegalStateException} if the account is closed. */
+    String deposit(String transferId, String account, int cents, String key);
+
+    /** Undoes the transfer's entry in this account, if any, and rejects one that arrives later. */
+    void reverse(String transferId, String account);
+  }
+
+  private final Bank bank;
+
+  MoneyTransfer(Bank bank) {
+    this.bank = bank;
   }
 
   public Receipt run(Transfer transfer) {
     return Workflow.saga(
         saga -> {
-          // Registered first, because an interrupted withdrawal may have happened. The bank refunds
-          // only what it withdrew.
+          // Each compensation comes first, because a step that fails may still have happened.
           saga.compensateWith(() -> giveBack(transfer));
-          return new Receipt(withdraw(transfer), deposit(transfer));
+          String withdrawal = withdraw(transfer);
+          // The last step needs one too: a cancellation during it undoes the saga.
+          saga.compensateWith(() -> takeBack(transfer));
+          return new Receipt(withdrawal, deposit(transfer));
         });
   }
 
-  @SideEffect(retry = @Retry(attempts = 10, backoff = "1s"))
+  @SideEffect
   private String withdraw(Transfer transfer) {
-    return outside.ask(transfer.cents() + " cents from " + transfer.from());
+    return bank.withdraw(
+        Workflow.id(), transfer.from(), transfer.cents(), Workflow.idempotencyKey());
   }
 
-  @SideEffect(retry = @Retry(attempts = 10, backoff = "1s", notOn = IllegalStateException.class))
+  @SideEffect(notOn = IllegalStateException.class)
   private String deposit(Transfer transfer) {
-    if (transfer.to().startsWith("closed")) {
-      throw new IllegalStateException("account " + transfer.to() + " takes no money");
-    }
-    return outside.ask(transfer.cents() + " cents to " + transfer.to());
+    return bank.deposit(Workflow.id(), transfer.to(), transfer.cents(), Workflow.idempotencyKey());
   }
 
-  @SideEffect(retry = @Retry(attempts = 1000, backoff = "1s", maxBackoff = "1h"))
+  @SideEffect
+  private void takeBack(Transfer transfer) {
+    bank.reverse(Workflow.id(), transfer.to());
+  }
+
+  @SideEffect
   private void giveBack(Transfer transfer) {
-    outside.ask(transfer.cents() + " cents back to " + transfer.from());
+    bank.reverse(Workflow.id(), transfer.from());
   }
 }

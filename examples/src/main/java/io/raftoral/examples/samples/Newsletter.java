@@ -2,12 +2,16 @@ package io.raftoral.examples.samples;
 
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Starts one child workflow per subscriber, and counts the delivered letters. */
-@DistributedWorkflow(name = "newsletter", edition = 2)
+/**
+ * Starts one child workflow per subscriber, and counts the delivered letters. A run can have 25,000
+ * children.
+ */
+@DistributedWorkflow(name = "newsletter", edition = 3)
 public class Newsletter {
   /**
    * A newsletter issue. Its recipients are {@code subscriber-0}, {@code subscriber-1} and so on.
@@ -25,7 +29,12 @@ public class Newsletter {
     }
     int arrived = 0;
     for (ChildWorkflow<Boolean> letter : letters) {
-      arrived += letter.result() ? 1 : 0;
+      try {
+        arrived += letter.result() ? 1 : 0;
+      } catch (WorkflowFailedException e) {
+        // If this exception ended the run, the remaining letters would be cancelled.
+        Workflow.logger().warn("a letter was not delivered: {}", e.getMessage());
+      }
     }
     return arrived;
   }

@@ -4,7 +4,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +24,13 @@ public final class Purchase {
    */
   public record Request(String item, int amountCents, int days) {}
 
-  /** The signal {@code decision}. */
-  public record Decision(boolean approved, String by) {}
+  /**
+   * The signal {@code decision}.
+   *
+   * @param amountCents the amount that the approver saw; the purchase is rejected if that has
+   *     changed. Null approves the amount at the time when the signal arrives
+   */
+  public record Decision(boolean approved, String by, @Nullable Integer amountCents) {}
 
   /**
    * The workflow's result.
@@ -37,18 +42,22 @@ public final class Purchase {
   /** Returns the workflow type. */
   public static WorkflowType<Request, Answer> type() {
     return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Purchase::run)
-        .withEdition(2)
+        .withEdition(3)
         .withSearchable("item", "amountCents");
   }
 
   private static Answer run(WorkflowContext workflow, Request request) {
     ReplicatedVar<Integer> amount =
         workflow.replicated("amountCents", Integer.class, request.amountCents());
+    AtomicBoolean decided = new AtomicBoolean();
     workflow.<Integer, Integer>onUpdate(
         "change-amount",
         Integer.class,
         Integer.class,
         cents -> {
+          if (decided.get()) {
+            throw new IllegalStateException("the purchase has already been decided");
+          }
           if (cents <= 0) {
             throw new IllegalArgumentException(
                 "an amount has to be positive, but this one is " + cents);
@@ -58,11 +67,15 @@ public final class Purchase {
           amount.set(cents);
           return cents;
         });
-    Optional<Decision> decision =
-        workflow.receive("decision", Decision.class, Duration.ofDays(request.days()));
-    return new Answer(
-        decision.map(Decision::approved).orElse(false),
-        amount.get(),
-        decision.map(Decision::by).orElse(null));
+    Decision decision =
+        workflow.receive("decision", Decision.class, Duration.ofDays(request.days())).orElse(null);
+    decided.set(true);
+    // If the code returned at once, an update that arrived meanwhile would be handled before
+    // receive returns, and change the approved amount.
+    workflow.commit();
+    if (decision == null) return new Answer(false, amount.get(), null);
+    Integer seen = decision.amountCents();
+    boolean sameAmount = seen == null || seen.equals(amount.get());
+    return new Answer(decision.approved() && sameAmount, amount.get(), decision.by());
   }
 }

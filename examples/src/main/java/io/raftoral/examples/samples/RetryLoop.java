@@ -6,6 +6,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -15,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * variables. The run's owner makes the calls, and the other nodes shadow it. After a failover, the
  * new owner resumes in the same iteration with the same {@code retry_count}.
  *
- * <p>In application code, a side effect's retry policy does the same in one line.
+ * <p>In application code, a side effect's retry policy does the same in one line. Prefer it: each
+ * iteration here has its own idempotency key, so this loop suits only calls that change nothing.
  */
-@DistributedWorkflow(name = RetryLoop.TYPE, edition = 2)
+@DistributedWorkflow(name = RetryLoop.TYPE, edition = 3)
 public final class RetryLoop {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "retry-loop";
@@ -116,7 +118,11 @@ public final class RetryLoop {
     }
   }
 
-  @SideEffect(name = "call-api", noOp = "onRecordedResponse")
+  @SideEffect(
+      name = "call-api",
+      timeout = "1m",
+      retry = @Retry(attempts = 1),
+      noOp = "onRecordedResponse")
   private String callApi(Request request, int retry) throws Exception {
     return api.call(Workflow.effect(), request, retry);
   }

@@ -1,15 +1,17 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.examples.service.Outside;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 
 /**
  * An order in a flash sale. The queue {@value #PAYMENTS} limits concurrent payments across the
  * cluster. If orders are started in a queue that allows one run per key, each customer's orders are
  * paid in sequence.
  */
-@DistributedWorkflow(name = SaleOrder.TYPE, edition = 2)
+@DistributedWorkflow(name = SaleOrder.TYPE, edition = 3)
+@SideEffectDefaults(timeout = "10s")
 public class SaleOrder {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "sale-order";
@@ -17,19 +19,37 @@ public class SaleOrder {
   /** The queue that limits payments. */
   public static final String PAYMENTS = "payments";
 
-  private final Outside outside;
+  /** The payment provider, which executes each idempotency key once. */
+  public interface Payments {
+    /** Returns the payment's reference, or throws {@link CardDeclinedException}. */
+    String pay(String orderId, String item, String key);
 
-  SaleOrder(Outside outside) {
-    this.outside = outside;
+    /** Refunds the order if it was charged, and rejects a charge that arrives later. */
+    void refundIfCharged(String orderId);
+  }
+
+  private final Payments payments;
+
+  SaleOrder(Payments payments) {
+    this.payments = payments;
   }
 
   /** The workflow; returns the payment's reference. */
   public String run(String item) {
-    return pay(item);
+    return Workflow.saga(
+        saga -> {
+          saga.compensateWith(this::refund);
+          return pay(item);
+        });
   }
 
   @SideEffect(limit = PAYMENTS)
+  private void refund() {
+    payments.refundIfCharged(Workflow.id());
+  }
+
+  @SideEffect(limit = PAYMENTS, notOn = CardDeclinedException.class)
   private String pay(String item) {
-    return outside.ask("payment of " + item);
+    return payments.pay(Workflow.id(), item, Workflow.idempotencyKey());
   }
 }

@@ -1,17 +1,17 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.examples.service.Outside;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import java.util.Comparator;
 import java.util.List;
 
 /** Queries the sales of all regions in parallel, and combines the results (fan-out, fan-in). */
-@DistributedWorkflow(name = "sales-report", edition = 2)
+@DistributedWorkflow(name = "sales-report", edition = 3)
+@SideEffectDefaults(timeout = "10s")
 public class SalesReport {
   /** The sales of one region. */
   public record Region(String name, int sales) {}
@@ -23,11 +23,18 @@ public class SalesReport {
    */
   public record Report(int total, List<Region> regions) {}
 
-  private final Outside outside;
+  /** The sales database and the printer. A read needs no idempotency key. */
+  public interface Office {
+    int salesOf(String region);
+
+    void print(Report report, String key);
+  }
+
+  private final Office office;
   @Replicated private String state = "asking";
 
-  SalesReport(Outside outside) {
-    this.outside = outside;
+  SalesReport(Office office) {
+    this.office = office;
   }
 
   public Report run(List<String> regions) {
@@ -43,15 +50,14 @@ public class SalesReport {
     return report;
   }
 
-  @SideEffect(retry = @Retry(attempts = 10, backoff = "1s"))
+  @SideEffect
   private Region ask(String region) {
-    outside.ask("sales of " + region);
-    return new Region(region, region.length() * 100);
+    return new Region(region, office.salesOf(region));
   }
 
-  @SideEffect(retry = @Retry(attempts = 3, backoff = "10s"))
+  @SideEffect
   private void print(Report report) {
-    outside.ask("report of " + report.total());
+    office.print(report, Workflow.idempotencyKey());
   }
 
   /** Returns the current phase: asking or printing. */

@@ -1,9 +1,10 @@
 package io.raftoral.examples.samples;
 
+import io.raftoral.examples.load.Counter;
+import io.raftoral.examples.load.Errand;
+import io.raftoral.examples.orders.FakeShop;
 import io.raftoral.examples.orders.OrderFulfilment;
-import io.raftoral.examples.orders.Shop;
 import io.raftoral.examples.service.Ledger;
-import io.raftoral.examples.service.Outside;
 import io.raftoral.examples.service.ServiceCall;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.WorkflowType;
@@ -21,22 +22,24 @@ public final class SampleWorkflows {
    * @param latency the duration of each call to the fake shop
    */
   public static List<WorkflowType<?, ?>> all(Ledger ledger, Duration latency) {
-    Outside outside = new Outside(ledger);
+    FakeServices services = new FakeServices(ledger);
     return List.of(
-        WorkflowType.of(OrderFulfilment.class, new Shop(ledger, latency)),
-        WorkflowType.of(Checkout.class, outside),
-        WorkflowType.of(TripBooking.class, outside),
-        WorkflowType.of(Approval.class, outside),
-        WorkflowType.of(Subscription.class, outside),
-        WorkflowType.of(SalesReport.class, outside),
-        WorkflowType.of(MoneyTransfer.class, outside),
-        WorkflowType.of(ParcelWatch.class, outside),
+        WorkflowType.of(OrderFulfilment.class, new FakeShop(ledger, latency)),
+        WorkflowType.of(Checkout.class, services),
+        WorkflowType.of(TripBooking.class, services),
+        WorkflowType.of(Approval.class, services),
+        WorkflowType.of(Subscription.class, services),
+        WorkflowType.of(SalesReport.class, services),
+        WorkflowType.of(MoneyTransfer.class, services),
+        WorkflowType.of(ParcelWatch.class, services),
         WorkflowType.of(Newsletter.class),
-        WorkflowType.of(Letter.class, outside),
-        WorkflowType.of(Cleanup.class, outside),
-        WorkflowType.of(SaleOrder.class, outside),
+        WorkflowType.of(Letter.class, services),
+        WorkflowType.of(Cleanup.class, services),
+        WorkflowType.of(SaleOrder.class, services),
         RetryLoop.type((call, request, retry) -> unreliableApi(ledger, call, request, retry)),
         Counter.type(ledger),
+        WorkflowType.of(FirstVersions.Transfers.class, services),
+        WorkflowType.of(FirstVersions.Subscriptions.class, services),
         Sleeper.type(),
         Purchase.type(),
         Errand.type(ledger));

@@ -1,23 +1,23 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.examples.service.Outside;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import java.util.List;
 
 /**
  * A saga that books a hotel, a flight and a car. If one is unavailable, it cancels the earlier
  * bookings in reverse order.
  */
-@DistributedWorkflow(name = "trip-booking", edition = 2)
+@DistributedWorkflow(name = "trip-booking", edition = 3)
+@SideEffectDefaults(timeout = "10s")
 public class TripBooking {
   /**
    * The trip to book.
    *
-   * @param soldOut the unavailable part: "hotel", "flight" or "car"; anything else for none
+   * @param soldOut the part that the fake agency lacks: "hotel", "flight" or "car", if any
    */
   public record Trip(String city, String soldOut) {}
 
@@ -29,11 +29,20 @@ public class TripBooking {
    */
   public record Itinerary(List<String> bookings, String problem) {}
 
-  private final Outside outside;
+  /** The travel agency, which executes each idempotency key once. */
+  public interface Agency {
+    /** Returns the booking's reference, or throws {@link IllegalStateException} if sold out. */
+    String book(String tripId, String part, Trip trip, String key);
+
+    /** Cancels the part if it was booked, and rejects a booking that arrives later. */
+    void cancelIfBooked(String tripId, String part, Trip trip);
+  }
+
+  private final Agency agency;
   private final ReplicatedList<String> bookings = new ReplicatedList<>("bookings");
 
-  TripBooking(Outside outside) {
-    this.outside = outside;
+  TripBooking(Agency agency) {
+    this.agency = agency;
   }
 
   public Itinerary run(Trip trip) {
@@ -41,8 +50,9 @@ public class TripBooking {
       return Workflow.saga(
           saga -> {
             for (String part : List.of("hotel", "flight", "car")) {
+              int index = bookings.size();
               // Registered first: a booking with an unknown outcome has to be cancelled too.
-              saga.compensateWith(() -> cancel(part, trip));
+              saga.compensateWith(() -> cancel(part, trip, index));
               bookings.add(book(part, trip));
             }
             return new Itinerary(List.copyOf(bookings), "");
@@ -52,21 +62,18 @@ public class TripBooking {
     }
   }
 
-  @SideEffect(retry = @Retry(attempts = 3, notOn = IllegalStateException.class))
+  @SideEffect(notOn = IllegalStateException.class)
   private String book(String part, Trip trip) {
-    if (part.equals(trip.soldOut())) {
-      throw new IllegalStateException("no " + part + " in " + trip.city());
-    }
-    return outside.ask(part + " in " + trip.city());
+    return agency.book(Workflow.id(), part, trip, Workflow.idempotencyKey());
   }
 
-  private void cancel(String part, Trip trip) {
+  private void cancel(String part, Trip trip, int index) {
     undo(part, trip);
-    bookings.removeIf(each -> each.startsWith(part));
+    if (index < bookings.size()) bookings.remove(index);
   }
 
-  @SideEffect(retry = @Retry(attempts = 100, backoff = "1s", maxBackoff = "1h"))
+  @SideEffect
   private void undo(String part, Trip trip) {
-    outside.ask("no " + part + " in " + trip.city());
+    agency.cancelIfBooked(Workflow.id(), part, trip);
   }
 }

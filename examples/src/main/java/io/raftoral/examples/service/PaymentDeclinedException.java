@@ -1,7 +1,7 @@
 package io.raftoral.examples.service;
 
-/** A temporary payment failure, which can be retried. */
-public final class PaymentDeclinedException extends Exception {
+/** A payment that was not made. It can be retried, unless it was refused. */
+public sealed class PaymentDeclinedException extends Exception permits PaymentRefusedException {
   private static final long serialVersionUID = 1L;
 
   public PaymentDeclinedException(String message) {

@@ -8,7 +8,7 @@ import io.raftoral.workflow.EffectContext;
  * @param workflow the workflow ID
  * @param step the side effect's name
  * @param attempt the attempt number, starting at 1
- * @param idempotencyKey the same for all executions of this attempt
+ * @param idempotencyKey the same for all attempts of an at-least-once side effect
  * @param term the fencing token of the run's owner
  * @param node the executing node
  */

@@ -17,11 +17,11 @@ class ExpectationTest {
   }
 
   @Test
-  void aPaymentThatIsDeclinedTwiceIsTriedThreeTimes() {
+  void aPaymentThatIsDeclinedTwiceHasOneKey() {
     Expectation expectation = Expectation.of(order(2, false, 0));
 
     assertThat(expectation.status()).isEqualTo(OrderStatus.SHIPPED);
-    assertThat(expectation.calls("charge-payment")).isEqualTo(3);
+    assertThat(expectation.calls("charge-payment")).isEqualTo(1);
   }
 
   @Test
@@ -30,7 +30,7 @@ class ExpectationTest {
 
     assertThat(expectation.status()).isEqualTo(OrderStatus.CANCELLED);
     assertThat(expectation.calls())
-        .isEqualTo(Map.of("reserve-stock", 1, "charge-payment", 3, "release-stock", 1));
+        .isEqualTo(Map.of("reserve-stock", 1, "charge-payment", 1, "release-stock", 1));
   }
 
   @Test

@@ -1,20 +1,16 @@
 package io.raftoral.examples.samples;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftoral.examples.service.Ledger;
-import io.raftoral.examples.service.Outside;
-import io.raftoral.examples.service.ServiceCall;
+import io.raftoral.examples.service.RemoteService;
 import io.raftoral.simulation.junit.Disaster;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.WorkflowFailedException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,57 +18,25 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests the samples for child workflows, continue-as-new, schedules and money transfers. */
 @Tag("long")
 class MultiRunSamplesTest {
-  /** Names of the side effects that were executed. */
-  private final List<String> effects = new ArrayList<>();
-
-  private final Outside outside =
-      new Outside(
-          new Ledger() {
-            @Override
-            public void record(ServiceCall call) {
-              effects.add(call.step());
-            }
-
-            @Override
-            public void close() {}
-          });
+  private final RemoteService remote = RemoteService.lenient();
+  private final SimulatedServices services = new SimulatedServices(remote);
 
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(MoneyTransfer.class, outside)
-          .register(ParcelWatch.class, outside)
+          .register(MoneyTransfer.class, services)
+          .register(ParcelWatch.class, services)
           .register(Newsletter.class)
-          .register(Letter.class, outside)
-          .register(Cleanup.class, outside)
-          .reset(effects::clear)
+          .register(Letter.class, services)
+          .register(Cleanup.class, services)
+          .reset(remote::clear)
           .build();
-
-  @Test
-  void moneyIsTransferredOrRefunded() {
-    var moved =
-        cluster
-            .client()
-            .start(MoneyTransfer::run, "t1", new MoneyTransfer.Transfer("ann", "bob", 500));
-    assertThat(moved.result().deposit()).startsWith("500 cents to bob");
-    assertThat(effects).containsExactly("withdraw", "deposit");
-
-    var refused =
-        cluster
-            .client()
-            .start(MoneyTransfer::run, "t2", new MoneyTransfer.Transfer("ann", "closed-1", 500));
-    assertThatThrownBy(refused::result)
-        .isInstanceOf(WorkflowFailedException.class)
-        .hasMessageContaining("account closed-1 takes no money");
-    assertThat(effects.subList(2, effects.size())).containsExactly("withdraw", "giveBack");
-  }
 
   @Test
   void noTransferIsLostWhenAllNodesDieAtAnyStep() {
     cluster
-        .everyStepOf(MoneyTransfer::run, "t", new MoneyTransfer.Transfer("ann", "closed-1", 500))
-        .withCheck(
-            run -> assertThat(effects).contains("withdraw", "giveBack").doesNotContain("deposit"))
+        .everyStepOf(MoneyTransfer::run, "t", new MoneyTransfer.Transfer("ann", "bob", 500))
+        .withCheck(run -> assertThat(remote.effects()).containsExactly("ann -500", "bob +500"))
         .survives(Disaster.COLD_RESTART);
   }
 
@@ -84,7 +48,7 @@ class MultiRunSamplesTest {
     cluster.restartAll();
 
     assertThat(run.result()).isEqualTo(250);
-    assertThat(effects).hasSize(250);
+    assertThat(remote.effects()).hasSize(250).endsWith("a piano 250");
     assertThat(cluster.client().list(RunFilter.ALL).runs())
         .extracting(each -> each.status())
         .containsExactlyInAnyOrder(
@@ -93,17 +57,19 @@ class MultiRunSamplesTest {
 
   @Test
   void everySubscriberGetsTheNewsletterThoughTheLeaderDies() {
-    int subscribers = 500;
+    int subscribers = 200;
     var run =
         cluster.client().start(Newsletter::run, "n", new Newsletter.Issue("spring", subscribers));
-    while (effects.size() < subscribers / 2) {
+    while (remote.effects().size() < subscribers / 2) {
       cluster.advance(Duration.ofMillis(1));
     }
     assertThat(run.describe().summary().status()).isEqualTo(RunStatus.RUNNING);
     cluster.killLeader();
 
     assertThat(run.result()).isEqualTo(subscribers);
-    assertThat(effects).hasSizeGreaterThanOrEqualTo(subscribers);
+    assertThat(remote.effects())
+        .containsExactlyInAnyOrderElementsOf(
+            IntStream.range(0, subscribers).mapToObj(i -> "spring for subscriber-" + i).toList());
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.raftoral.examples.samples;
+package io.raftoral.examples.load;
 
 import io.raftoral.examples.service.Ledger;
 import io.raftoral.examples.service.ServiceCall;
@@ -33,7 +33,7 @@ public final class Counter {
             Request.class,
             Answer.class,
             (workflow, request) -> run(workflow, request, ledger))
-        .withEdition(2);
+        .withEdition(3);
   }
 
   private static Answer run(WorkflowContext workflow, Request request, Ledger ledger) {
@@ -48,6 +48,7 @@ public final class Counter {
                 ledger.record(ServiceCall.of(call));
                 return step;
               })
+          .withTimeout(Duration.ofMinutes(5))
           .call();
       count.set(step);
       if (request.pauseMs() > 0) {

@@ -1,4 +1,4 @@
-package io.raftoral.examples.samples;
+package io.raftoral.examples.load;
 
 import io.raftoral.examples.service.Ledger;
 import io.raftoral.examples.service.ServiceCall;
@@ -59,7 +59,7 @@ public final class Errand {
             Request.class,
             Answer.class,
             (workflow, request) -> run(workflow, request, ledger))
-        .withEdition(2);
+        .withEdition(3);
   }
 
   private static Answer run(WorkflowContext workflow, Request request, Ledger ledger) {
@@ -94,6 +94,7 @@ public final class Errand {
               return null;
             })
         .withDelivery(delivery)
+        .withTimeout(Duration.ofMinutes(5)) // longer than a ledger retries a request
         .call();
   }
 }
