@@ -10,8 +10,11 @@ import io.raftoral.storage.table.TableStateStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.WALRecoveryMode;
 
@@ -33,6 +36,9 @@ public final class Inspector implements AutoCloseable {
   private final Identity identity;
   private final String logName;
   private final Log log;
+
+  /** Each log is read only once, because a running node soon truncates its oldest files. */
+  private final Map<Long, LogReport> reports = new ConcurrentHashMap<>();
 
   // Null in the directory of a standalone Raft server.
   private final @Nullable RocksTable state;
@@ -171,7 +177,8 @@ public final class Inspector implements AutoCloseable {
 
   /** What the log of a group holds. Reads all of it. */
   public LogReport group(long group) {
-    return LogReport.read(log.whole(), logName, group, index -> {});
+    return reports.computeIfAbsent(
+        group, id -> LogReport.read(log.whole(), logName, id, index -> {}));
   }
 
   /** The applied state, as it was last made durable. Nothing can be written to it. */
@@ -189,15 +196,13 @@ public final class Inspector implements AutoCloseable {
     for (long group : groups()) {
       long[] count = new long[1];
       String what = "log of group " + group + ": entries";
-      LogReport.read(
-          log.whole(),
-          logName,
-          group,
+      LongConsumer counter =
           index -> {
             if (++count[0] % ENTRIES_BETWEEN_REPORTS == 0) {
               progress.verified(what, count[0]);
             }
-          });
+          };
+      reports.put(group, LogReport.read(log.whole(), logName, group, counter));
       progress.verified(what, count[0]);
     }
     log.files().verifyChecksums();

@@ -3,8 +3,8 @@ package io.raftoral.storage.rocksdb;
 /**
  * A log store's resource limits, in bytes.
  *
- * @param writeBufferBytes the size of each of at most two memtables, which receive the entries that
- *     no longer fit in the write-ahead log
+ * @param writeBufferBytes the approximate size of each of at most two memtables, which receive the
+ *     entries that no longer fit in the write-ahead log
  * @param maxWalBytes the approximate total size of the write-ahead log. A Raft log of up to three
  *     quarters of this is written once; older entries are also written to SST files
  * @param tailCacheBytes the size of each group's on-heap cache of recent entries, used for
@@ -14,7 +14,7 @@ package io.raftoral.storage.rocksdb;
 public record LogStoreOptions(
     long writeBufferBytes, long maxWalBytes, long tailCacheBytes, int maxBatchBytes) {
 
-  /** For a small service: at most 44 MiB outside the heap and 16 MiB on it for each group. */
+  /** For a small service: at most 48 MiB outside the heap and 16 MiB on it for each group. */
   public static final LogStoreOptions DEFAULTS =
       new LogStoreOptions(16L << 20, 256L << 20, 16L << 20, 8 << 20);
 
