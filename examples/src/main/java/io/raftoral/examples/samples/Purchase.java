@@ -70,9 +70,6 @@ public final class Purchase {
     Decision decision =
         workflow.receive("decision", Decision.class, Duration.ofDays(request.days())).orElse(null);
     decided.set(true);
-    // If the code returned at once, an update that arrived meanwhile would be handled before
-    // receive returns, and change the approved amount.
-    workflow.commit();
     if (decision == null) return new Answer(false, amount.get(), null);
     Integer seen = decision.amountCents();
     boolean sameAmount = seen == null || seen.equals(amount.get());

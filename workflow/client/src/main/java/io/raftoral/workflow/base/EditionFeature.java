@@ -109,6 +109,9 @@ public enum EditionFeature {
   /** A saga cancels its open children, and waits for them, before it compensates. */
   SAGAS_END_CHILDREN(3),
 
+  /** {@code receive} returns before later updates are handled, unless signals have handlers too. */
+  RECEIVE_BEFORE_UPDATES(3),
+
   /** A cancelled {@code any} throws the cancellation, even if its first branch has failed. */
   CANCELLED_ANY(3),
 

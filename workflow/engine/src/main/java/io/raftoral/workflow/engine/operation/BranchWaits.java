@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -256,9 +257,15 @@ final class BranchWaits {
       }
       boolean byCondition = isCondition && outcome == null;
       boolean overtaken = handleOvertakingMessages(branch);
-      // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
-      if (context.has(EditionFeature.MESSAGES_BEFORE_RESUMING)
-          || !(byCondition || outcome instanceof Outcome.Received)) {
+      boolean bySignal = outcome instanceof Outcome.Received;
+      if (overtaken && bySignal && branch.scope().hasHandler(true)) {
+        context.warn(
+            RunWarning.CODE,
+            "later messages were handled before receive returned the signal \""
+                + signal
+                + "\", so no validator knew of it; check the result. Handle that signal in a handler, and await what it sets");
+      }
+      if (mayHandleMessagesFirst(branch, byCondition, bySignal)) {
         context.lastTurn().onResumed(branch);
       }
       if (!(overtaken && byCondition)) {
@@ -266,6 +273,18 @@ final class BranchWaits {
       }
     }
     return null;
+  }
+
+  /** Whether messages that overtake the run's end may be handled before a wait returns. */
+  private boolean mayHandleMessagesFirst(Branch branch, boolean byCondition, boolean bySignal) {
+    if (!context.has(EditionFeature.MESSAGES_BEFORE_RESUMING)) {
+      // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
+      return !(byCondition || bySignal);
+    }
+    // A signal has been acknowledged, so it must count. An update can still be rejected.
+    return !bySignal
+        || !context.has(EditionFeature.RECEIVE_BEFORE_UPDATES)
+        || branch.scope().hasHandler(false);
   }
 
   /**

@@ -347,6 +347,11 @@ public final class BranchScope {
     return handlers.keySet();
   }
 
+  /** Whether this branch has a handler for updates, or else for signals. */
+  public boolean hasHandler(boolean forUpdates) {
+    return handlers.values().stream().anyMatch(handler -> handler.update() == forUpdates);
+  }
+
   /** Whether this branch or an ancestor has a handler for the signal or update. */
   public boolean isHandled(String name) {
     return home.handlers.containsKey(name) || handledByAncestors.contains(name);

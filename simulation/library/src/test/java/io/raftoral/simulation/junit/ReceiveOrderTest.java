@@ -1,0 +1,87 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.UpdateFailedException;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** An update that follows a received signal does not change that signal's meaning unnoticed. */
+class ReceiveOrderTest {
+  private record Observed(int approved, @Nullable Throwable refusal, List<String> warnings) {}
+
+  private static Integer approve(WorkflowContext context, String form) {
+    AtomicInteger amount = new AtomicInteger(2_000);
+    AtomicBoolean decided = new AtomicBoolean();
+    context.<Integer, Integer>onUpdate(
+        "change",
+        Integer.class,
+        Integer.class,
+        _ -> {
+          if (decided.get() && !form.equals("unguarded")) {
+            throw new IllegalStateException("decided");
+          }
+        },
+        amount::getAndSet);
+    if (form.equals("with a signal handler")) {
+      context.onSignal("add", Integer.class, amount::addAndGet);
+    }
+    context.receive("approve", String.class);
+    decided.set(true);
+    return amount.get();
+  }
+
+  /** The owner's death lets the update reach the inbox before the code has resumed. */
+  private static Observed changeAfterApproval(int edition, String form) {
+    var type =
+        WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approve)
+            .withEdition(edition);
+    try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
+      var run = cluster.start(type, "p", form);
+      cluster.advance(Duration.ofMinutes(1));
+      run.signal("approve", "");
+      cluster.killOwner("p");
+      Throwable refusal = catchThrowable(() -> run.update("change", Integer.class, 999_900));
+      return new Observed(
+          run.result(),
+          refusal,
+          cluster.client().warnings("p", cluster.describe("p").summary().run()).stream()
+              .map(RunWarning::kind)
+              .toList());
+    }
+  }
+
+  @Test
+  void aValidatorSeesWhatTheCodeDidWithTheSignal() {
+    Observed observed = changeAfterApproval(3, "guarded");
+
+    assertThat(observed.approved()).isEqualTo(2_000);
+    assertThat(observed.refusal()).isInstanceOf(UpdateFailedException.class);
+  }
+
+  @Test
+  void anUnguardedUpdateIsReportedAsLate() {
+    assertThat(changeAfterApproval(3, "unguarded"))
+        .isEqualTo(new Observed(2_000, null, List.of(RunWarning.LATE_MESSAGE)));
+  }
+
+  @Test
+  void aRunWithSignalHandlersHandlesItsInboxFirstAndWarns() {
+    assertThat(changeAfterApproval(3, "with a signal handler"))
+        .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
+  }
+
+  @Test
+  void editionTwoHandlesTheUpdateFirstAndWarns() {
+    assertThat(changeAfterApproval(2, "guarded"))
+        .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
+  }
+}
