@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
+import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
@@ -124,6 +125,34 @@ class InspectorTest {
             "log: table files 1",
             "state: table files 1",
             "state: records 0");
+  }
+
+  @Test
+  void reportsAVerifiedLogAfterTheNodeHasTruncatedItsFiles() throws IOException {
+    try (DataDirectory data = DataDirectory.open(directory, N1);
+        DiskLogStore store =
+            DiskLogStore.open(data.logPath(), LogLayout.ROCKSDB, LogStoreOptions.DEFAULTS);
+        RocksStateStore state = RocksStateStore.open(data.statePath())) {
+      GroupLog group = store.open(1);
+      // More than the block cache holds.
+      for (long index = 1; index <= 20; index++) {
+        List<Entry> entry = List.of(new Entry.Normal(1, index, new byte[1 << 20]));
+        write(store, group, new LogWrite(1, new HardState(1, 0, 0), null, entry, true));
+      }
+      state.flush();
+    }
+    // Reopening moves the entries from the write-ahead log to a table file.
+    Path log = directory.resolve("log");
+    DiskLogStore.open(log, LogLayout.ROCKSDB, LogStoreOptions.DEFAULTS).close();
+    try (Inspector inspector = Inspector.open(directory)) {
+      inspector.verify((what, done) -> {});
+      for (String name : files(log).keySet()) {
+        if (name.endsWith(".sst")) {
+          Files.write(log.resolve(name), new byte[0]);
+        }
+      }
+      assertThat(inspector.group(1).lastIndex()).isEqualTo(20);
+    }
   }
 
   @Test

@@ -19,11 +19,16 @@ import io.raftoral.storage.log.LogFormat;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.log.TableBackend;
 import io.raftoral.storage.table.RawBatch.Family;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -146,6 +151,58 @@ class PlainBackendTest {
 
     write(hardState(GROUP, 1, 0, 20));
     assertThat(storedIndexes()).startsWith(11L).endsWith(20L);
+  }
+
+  @Test
+  void deletedFilesLeaveTheDisk() throws IOException {
+    writeFile(1, 1, 10);
+    writeFile(1, 11, 20);
+    long before = countFiles(".sst");
+    store.compact(GROUP, 19);
+    write(hardState(GROUP, 1, 0, 20));
+
+    awaitNoTrash();
+    assertThat(countFiles(".sst")).isLessThan(before);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aDeletionThatACrashInterruptedIsFinishedAfterTheRestart(LogLayout layout)
+      throws IOException {
+    writeFile(1, 1, 10);
+    rocks.close();
+    Files.write(directory.resolve("000003.sst.trash"), new byte[5 << 20]);
+
+    try (DiskLogStore reopened = DiskLogStore.open(directory, layout, OPTIONS)) {
+      assertThat(reopened.open(GROUP).entries(1, 11, Long.MAX_VALUE)).isEqualTo(entries(1, 1, 10));
+      awaitNoTrash();
+    }
+  }
+
+  private void awaitNoTrash() throws IOException {
+    while (countFiles(".trash") > 0) {
+      assertThat(Thread.interrupted()).as("timed out").isFalse();
+      LockSupport.parkNanos(100_000);
+    }
+  }
+
+  private long countFiles(String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.filter(file -> file.toString().endsWith(suffix)).count();
+    }
+  }
+
+  @Test
+  void logsWithEqualOptionsHaveMemtablesOfDifferentSizes() {
+    Set<Long> sizes = new HashSet<>();
+    for (int i = 0; i < 20; i++) {
+      try (RocksTuning tuning =
+          RocksTuning.forLog(LogStoreOptions.DEFAULTS)
+              .writingAhead(new NewestWal(directory, "log"), OPTIONS.maxWalBytes())) {
+        sizes.add(tuning.families().get(Family.LOG.number()).getOptions().writeBufferSize());
+      }
+    }
+    assertThat(sizes).hasSizeGreaterThan(1).allMatch(size -> size >= 14 << 20 && size <= 18 << 20);
   }
 
   @Test
