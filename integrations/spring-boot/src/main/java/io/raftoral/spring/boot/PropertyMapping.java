@@ -118,16 +118,14 @@ final class PropertyMapping {
                 + ": write one of these. Names that come from environment variables are in lower case, without dashes");
       }
       builder.peers(properties.peers());
-      listen =
-          !StringUtils.hasText(listen)
-              ? membership.addresses().getOrDefault(name, properties.peers().get(name))
-              : listen;
+      listen = listenAddress(name);
       // Only a single node can use port 0. A customizer then replaces any peers, as in tests.
       if (listen == null || !listen.endsWith(":0")) {
         PeerSources.check(properties.peers().keySet(), data, environment);
       }
     } else {
       builder.join(String.join(",", properties.join()));
+      listen = listenAddress(name);
     }
     builder.listen(
         required(
@@ -153,6 +151,13 @@ final class PropertyMapping {
     }
     properties.retentionRules().forEach(rule -> addRetentionRule(builder, rule));
     return builder;
+  }
+
+  /** Returns {@code raftoral.listen}, or else the address at which the node is listed. */
+  private @Nullable String listenAddress(String name) {
+    return StringUtils.hasText(properties.listen())
+        ? properties.listen()
+        : membership.addresses().getOrDefault(name, properties.peers().get(name));
   }
 
   private static void addRetentionRule(NodeBuilder builder, RaftoralProperties.RetentionRule rule) {
