@@ -120,6 +120,15 @@ public final class RestoreCommand implements Callable<Integer> {
     if (!rejoin && !held) {
       command.getErr().println("Warning: " + NodeStarter.WITHOUT_HOLD + ".");
     }
+    if (!cluster.equals(backup.cluster())
+        && !command.getParseResult().hasMatchedOption("--cluster")) {
+      command
+          .getErr()
+          .printf(
+              "Warning: the restored cluster is named %s instead of %2$s, which changes all operation keys."
+                  + " To keep them, restore into an empty directory with --cluster %2$s.%n",
+              cluster, backup.cluster());
+    }
     if (json) {
       screen.line(
           Json.text(

@@ -11,6 +11,8 @@ import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +54,27 @@ class BackupCommandsTest {
       assertThat(backup.err()).contains("n1 has no data");
       assertThat(file).doesNotExist();
     }
+  }
+
+  @Test
+  void aRestoreWarnsIfTheDefaultNameRenamesTheCluster() {
+    Path file = temporary.resolve("b.raftoral");
+    try (RaftoralNode node = node(temporary.resolve("old")).cluster("shop").start()) {
+      CommandResult.of("backup", "--peers", node.address(), "--out", file.toString());
+    }
+    assertThat(restore(file, "default").err()).contains("operation keys", "--cluster shop");
+    assertThat(restore(file, "same", "--cluster=shop").err()).isEmpty();
+    assertThat(restore(file, "copy", "--cluster=staging").err()).isEmpty();
+  }
+
+  private CommandResult restore(Path file, String directory, String... options) {
+    List<String> arguments =
+        new ArrayList<>(List.of("restore", "--hold", "--id=n1", "--peers=n1=127.0.0.1:0"));
+    arguments.addAll(List.of("--from=" + file, "--data=" + temporary.resolve(directory)));
+    arguments.addAll(List.of(options));
+    CommandResult result = CommandResult.of(arguments.toArray(String[]::new));
+    assertThat(result.exitCode()).as(result.toString()).isZero();
+    return result;
   }
 
   @Test
