@@ -5,6 +5,7 @@ import io.raftoral.cli.text.Tone;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.server.ServerInspection;
+import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.rocksdb.Inspector;
@@ -13,10 +14,13 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.node.DataInspection;
 import io.raftoral.workflow.wire.BackupFile;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -81,6 +85,7 @@ public final class InspectCommand implements Callable<Integer> {
       return inspect(source.backup);
     }
     Path directory = source.data == null ? Path.of("") : source.data;
+    List<Path> tables = tableFiles(directory);
     try {
       DataInspection inspection =
           Inspector.isServerDirectory(directory)
@@ -93,8 +98,18 @@ public final class InspectCommand implements Callable<Integer> {
       }
       return ExitCode.OK;
     } catch (StorageException e) {
-      return reportFailure(directory, e);
+      return reportFailure(directory, e, tables.stream().anyMatch(Files::notExists));
     }
+  }
+
+  /** Lists the table files of the log and the state. A running node deletes obsolete ones. */
+  private static List<Path> tableFiles(Path directory) {
+    return Stream.of(DataDirectory.logPath(directory), DataDirectory.statePath(directory))
+        .map(store -> store.toFile().listFiles((_, name) -> name.endsWith(".sst")))
+        .filter(Objects::nonNull)
+        .flatMap(Stream::of)
+        .map(File::toPath)
+        .toList();
   }
 
   /**
@@ -174,7 +189,7 @@ public final class InspectCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private int reportFailure(Path directory, StorageException e) {
+  private int reportFailure(Path directory, StorageException e, boolean filesWereDeleted) {
     boolean isUsageError =
         switch (e.kind()) {
           case FOREIGN, NEWER_FORMAT, LOCKED -> true;
@@ -183,6 +198,12 @@ public final class InspectCommand implements Callable<Integer> {
     String message = String.valueOf(e.getMessage());
     if (isUsageError) {
       throw new UsageException(message);
+    }
+    if (filesWereDeleted && e.kind() == StorageException.Kind.DAMAGED) {
+      message =
+          "files were deleted during the inspection, which is normal on a running node, so the data"
+              + " may be intact. Stop the node and inspect it again, and ignore this error unless it recurs: "
+              + message;
     }
     return reportDamage(directory, e.kind().name(), message);
   }

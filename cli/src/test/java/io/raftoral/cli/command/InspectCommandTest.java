@@ -2,17 +2,23 @@ package io.raftoral.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.cli.RaftoralCli;
+import io.raftoral.cli.text.Screen;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.MemoryLedger;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.io.RandomAccessFile;
+import java.io.StringWriter;
+import java.io.Writer;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,11 +69,7 @@ class InspectCommandTest {
   @Test
   void corruptionHasItsOwnExitCode() throws IOException {
     Path data = data();
-    Path table;
-    try (Stream<Path> files = Files.list(data.resolve("log"))) {
-      table =
-          files.filter(file -> file.toString().endsWith(".sst")).max(Path::compareTo).orElseThrow();
-    }
+    Path table = newestLogTable(data);
     // A clean shutdown leaves the whole log in SST files.
     try (RandomAccessFile file = new RandomAccessFile(table.toFile(), "rw")) {
       file.seek(20);
@@ -77,10 +79,41 @@ class InspectCommandTest {
     }
     CommandResult text = inspect("--data", data.toString());
     assertThat(text.exitCode()).isEqualTo(1);
-    assertThat(text.err()).contains(data.resolve("log").toString()).doesNotContain("Exception");
+    assertThat(text.err())
+        .contains(data.resolve("log").toString())
+        .doesNotContain("Exception", "running node");
     CommandResult json = inspect("--data", data.toString(), "--json");
     assertThat(json.exitCode()).isEqualTo(1);
     assertThat(json.out()).contains("\"whole\":false", "\"kind\":\"DAMAGED\"");
+  }
+
+  private static Path newestLogTable(Path data) throws IOException {
+    try (Stream<Path> files = Files.list(data.resolve("log"))) {
+      return files
+          .filter(file -> file.toString().endsWith(".sst"))
+          .max(Path::compareTo)
+          .orElseThrow();
+    }
+  }
+
+  @Test
+  void aFileThatIsDeletedDuringTheInspectionIsNoProofOfCorruption() throws IOException {
+    Path data = data();
+    Path table = newestLogTable(data);
+    StringWriter err = new StringWriter();
+    PrintWriter deletesAtFirstProgress =
+        new PrintWriter(Writer.nullWriter()) {
+          @Override
+          public void write(String text, int offset, int length) {
+            table.toFile().delete();
+          }
+        };
+    int exitCode =
+        new RaftoralCli(Screen.plain(deletesAtFirstProgress, new PrintWriter(err)), Map.of())
+            .run("inspect", "--data", data.toString());
+    assertThat(exitCode).isEqualTo(ExitCode.FAILED);
+    assertThat(err.toString())
+        .contains("running node", "inspect it again", table.getFileName().toString());
   }
 
   @Test
