@@ -45,7 +45,7 @@ final class JsonLines implements AutoCloseable {
       source = source(argument);
       rewind();
       for (Line line = read(); line != null; line = read()) {
-        Json.check("--input: line " + line.number(), line.json());
+        check(line);
         longestLine = Math.max(longestLine, line.json().length());
       }
     } catch (IOException | InvalidPathException e) {
@@ -55,6 +55,14 @@ final class JsonLines implements AutoCloseable {
     }
     if (longestLine == 0) {
       throw new UsageException("--input is empty; expected one JSON value per line");
+    }
+  }
+
+  private static void check(Line line) {
+    try {
+      Json.check("--input: line " + line.number(), line.json());
+    } catch (UsageException e) {
+      throw new UsageException(e.getMessage() + "; expected one JSON value per line");
     }
   }
 

@@ -66,6 +66,13 @@ class JsonLinesTest {
   }
 
   @Test
+  void indentedJsonIsRejectedWithTheExpectedFormat() {
+    assertThatThrownBy(() -> new JsonLines("{\n  \"a\": 1\n}"))
+        .hasMessageContaining("line 1 is not valid")
+        .hasMessageContaining("one JSON value per line");
+  }
+
+  @Test
   void onlyALineIsLimitedInSize() throws IOException {
     String line = " ".repeat(JsonLines.MAX_BYTES / 8);
     try (JsonLines inputs = new JsonLines(file((line + "\n").repeat(9) + "7", UTF_8))) {
