@@ -21,6 +21,7 @@ public class MoneyTransfer {
 
   /** The bank, which executes each idempotency key once. */
   public interface Bank {
+    /** Throws {@link IllegalStateException} if the account has insufficient funds. */
     String withdraw(String transferId, String account, int cents, String key);
 
     /** Throws {@link IllegalStateException} if the account is closed. */
@@ -37,6 +38,7 @@ public class MoneyTransfer {
   }
 
   public Receipt run(Transfer transfer) {
+    if (transfer.cents() <= 0) throw new IllegalArgumentException("the amount must be positive");
     return Workflow.saga(
         saga -> {
           // Each compensation comes first, because a step that fails may still have happened.
@@ -48,7 +50,7 @@ public class MoneyTransfer {
         });
   }
 
-  @SideEffect
+  @SideEffect(notOn = IllegalStateException.class)
   private String withdraw(Transfer transfer) {
     return bank.withdraw(
         Workflow.id(), transfer.from(), transfer.cents(), Workflow.idempotencyKey());

@@ -40,7 +40,8 @@ public class Subscription {
 
   private final Billing billing;
   private String customer = "";
-  @Replicated private int cents;
+  @Replicated private int cents; // the price of the next period
+  @Replicated private int currentCents; // the price of this period
   @Replicated private int charged;
   @Replicated private @Nullable Instant paidUntil;
   @Replicated private boolean cancelled;
@@ -53,6 +54,7 @@ public class Subscription {
   public int run(Plan plan) {
     customer = plan.customer();
     cents = plan.cents();
+    currentCents = plan.cents();
     charged = plan.charged();
     Instant due = plan.due() == null ? Workflow.now() : plan.due();
     pay(Workflow.id() + "/" + due, plan.cents());
@@ -105,16 +107,17 @@ public class Subscription {
     // The period's own charge may still fail, and other handlers can run during this wait.
     Workflow.await(() -> paidUntil != null);
     checkUpgrade(newCents);
-    int difference = newCents - cents;
+    int difference = newCents - currentCents;
     pay(Workflow.id() + "/upgrade/" + Workflow.randomUuid(), difference);
+    currentCents = newCents;
     cents = newCents;
     return difference;
   }
 
   void checkUpgrade(int newCents) {
     if (cancelled) throw new IllegalStateException("the subscription is cancelled");
-    if (newCents <= cents) {
-      throw new IllegalArgumentException("an upgrade must cost more than " + cents);
+    if (newCents <= currentCents) {
+      throw new IllegalArgumentException("an upgrade must cost more than " + currentCents);
     }
   }
 

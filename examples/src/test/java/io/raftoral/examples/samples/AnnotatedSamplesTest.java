@@ -136,6 +136,24 @@ class AnnotatedSamplesTest {
   }
 
   @Test
+  void transferFailsAtOnceIfTheWithdrawalIsRejected() {
+    var run = cluster.start(MoneyTransfer::run, "t", new Transfer("ann", "bob", 20_000));
+
+    assertThatThrownBy(() -> run.result(Duration.ofMinutes(1)))
+        .isInstanceOf(WorkflowFailedException.class)
+        .hasMessageContaining("insufficient funds");
+    assertThat(remote.effects()).isEmpty();
+  }
+
+  @Test
+  void transferOfANegativeAmountTakesNothingFromTheRecipient() {
+    var run = cluster.start(MoneyTransfer::run, "t", new Transfer("ann", "bob", -500));
+
+    assertThatThrownBy(run::result).hasMessageContaining("the amount must be positive");
+    assertThat(remote.effects()).isEmpty();
+  }
+
+  @Test
   void transferThatIsCancelledDuringTheDepositCreatesNoMoney() {
     var run = cluster.start(MoneyTransfer::run, "t", new Transfer("ann", "bob", 500));
     cluster.advance(Duration.ofSeconds(3));
@@ -202,6 +220,31 @@ class AnnotatedSamplesTest {
     assertThat(difference).isEqualTo(300);
     assertThat(remote.effects())
         .containsExactly("500 from Ann", "300 from Ann", "800 from Ann", "800 from Ann");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {100, 700, 1_000})
+  void subscriptionChargesAnUpgradeFromThePriceOfTheCurrentPeriod(int nextPrice) {
+    var run = cluster.start(Subscription::run, "s", PLAN);
+    cluster.advance(Duration.ofDays(1));
+    run.update(Subscription::changePrice, nextPrice);
+    run.update(Subscription::upgrade, 800);
+    run.update(Subscription::upgrade, 900);
+    cluster.advance(Duration.ofDays(30));
+
+    assertThat(remote.effects())
+        .containsExactly("500 from Ann", "300 from Ann", "100 from Ann", "900 from Ann");
+  }
+
+  @Test
+  void subscriptionRejectsAnUpgradeToLessThanWasPaid() {
+    var run = cluster.start(Subscription::run, "s", PLAN);
+    cluster.advance(Duration.ofDays(1));
+    run.update(Subscription::changePrice, 100);
+
+    assertThatThrownBy(() -> run.update(Subscription::upgrade, 300))
+        .hasMessageContaining("must cost more than 500");
+    assertThat(remote.effects()).containsExactly("500 from Ann");
   }
 
   @Test

@@ -48,6 +48,7 @@ record SimulatedServices(RemoteService remote)
 
   @Override
   public String withdraw(String transferId, String account, int cents, String key) {
+    if (cents > 10_000) throw new IllegalStateException(account + " has insufficient funds");
     return remote.execute(transferId + " " + account, account + " -" + cents, key);
   }
 
