@@ -91,7 +91,7 @@ final class BatchRoutes {
             start.reason(),
             start.position(),
             start.signal(),
-            call.value("/value"),
+            start.value(),
             // Released programs may pass onlyIfSafe with a retry, which ignores it.
             action == BatchAction.RETRY_STEP ? start.skipWarned() : start.onlyIfSafe(),
             start.step());

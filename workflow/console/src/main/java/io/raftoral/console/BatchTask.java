@@ -1,8 +1,6 @@
 package io.raftoral.console;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonRawValue;
-import io.raftoral.console.web.Json;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.LaterSignals;
@@ -17,7 +15,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.annotation.JsonDeserialize;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The action that a batch applies to each run.
@@ -25,7 +23,7 @@ import tools.jackson.databind.annotation.JsonDeserialize;
  * @param reason the reason for {@code CANCEL} and {@code TERMINATE}
  * @param position for {@code RESTART}; null to restart each run at its suggested point
  * @param signal the signal's name, for {@code SIGNAL}
- * @param value the signal's value, as JSON
+ * @param value the signal's value
  * @param onlyIfSafe whether {@code RESTART} also refuses runs without a clearly safe point, and
  *     {@code RETRY_STEP} those with a warning
  * @param step the side effect's name, for {@code RETRY_STEP} and {@code FAIL_STEP}
@@ -35,7 +33,7 @@ record BatchTask(
     @Nullable String reason,
     @Nullable Long position,
     @Nullable String signal,
-    @JsonRawValue @JsonDeserialize(using = Json.Verbatim.class) @Nullable String value,
+    @Nullable JsonNode value,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyIfSafe,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String step) {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\d*}");
@@ -45,7 +43,7 @@ record BatchTask(
       @Nullable String reason,
       @Nullable Long position,
       @Nullable String signal,
-      @Nullable String value) {
+      @Nullable JsonNode value) {
     this(action, reason, position, signal, value, null, null);
   }
 
@@ -131,13 +129,9 @@ record BatchTask(
     return commandWith(placeholder());
   }
 
-  /**
-   * Returns the command as older releases stored it, with one placeholder and respelled numbers.
-   */
+  /** Returns the command as releases before 0.8.0 stored it with a batch. */
   String legacyCommand() {
-    String respelled = Json.MAPPER.readTree(json()).toString();
-    return new BatchTask(action, reason, position, signal, respelled, onlyIfSafe, step)
-        .commandWith("{}");
+    return commandWith("{}");
   }
 
   private String commandWith(String id) {
@@ -198,7 +192,7 @@ record BatchTask(
   }
 
   private String json() {
-    return Objects.requireNonNullElse(value, "null");
+    return String.valueOf(Objects.requireNonNullElse(value, "null"));
   }
 
   enum BatchAction {

@@ -142,7 +142,8 @@ final class ScheduleRoutes {
       throw ProblemException.badRequest(
           "the body needs \"type\", and either \"cron\" or \"everyMs\"");
     }
-    String input = call.value("/input");
+    // Stored schedules have this spelling of numbers, so a repeated request must get it too.
+    String input = String.valueOf(Objects.requireNonNullElse(request.input(), "null"));
     Shell shell =
         shell("schedule create", call).option("type", request.type()).json("input", input);
     ScheduleTiming timing;

@@ -3,10 +3,11 @@ package io.raftoral.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.console.web.Json;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.ScheduleOptions;
+import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
@@ -14,6 +15,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -30,6 +32,10 @@ class HttpValuesTest {
   private static final String NUMBERS = "[10.5,19.90,1.5e0,-0.0,1.000000000000000011]";
   private static final String READ =
       "[Double 10.5, BigDecimal 19.90, BigDecimal 1.5, Double -0.0, BigDecimal 1.000000000000000011]";
+
+  /** Batches and schedules keep all digits, but normalize the spelling as 0.8.0 does. */
+  private static final String READ_NORMALIZED =
+      "[Double 10.5, BigDecimal 19.90, Double 1.5, Double 0.0, BigDecimal 1.000000000000000011]";
 
   private static final CompletableFuture<String> TOKEN = new CompletableFuture<>();
   private static final CompletableFuture<String> SCHEDULED = new CompletableFuture<>();
@@ -168,7 +174,7 @@ class HttpValuesTest {
   }
 
   @Test
-  void everyRouteDeliversTheSameNumbers() {
+  void everyRouteDeliversTheSameDigits() {
     post("/runs", "{'type':'routes','id':'all','input':#}");
     assertThat(TOKEN).succeedsWithin(PATIENCE);
     assertThat(post("/runs/all/queries/show", "#").get("answer").asString()).isEqualTo(READ);
@@ -184,25 +190,30 @@ class HttpValuesTest {
                 tasks -> !tasks.isEmpty());
     post("/tasks/" + task.get(0).get("id").asString() + "/result", "{'value':#}");
 
-    assertThat(result("all").get("result").asString().lines()).hasSize(6).containsOnly(READ);
+    assertThat(result("all").get("result").asString().lines())
+        .containsExactly(READ, READ, READ, READ_NORMALIZED, READ, READ);
   }
 
   @Test
-  void aScheduleDeliversTheSameNumbers() {
+  void aScheduleDeliversTheSameDigits() {
     send("PUT", "/schedules/s", "{'type':'nightly','cron':'0 0 29 2 *','input':#}");
     console.client().schedules().trigger("s");
 
-    assertThat(SCHEDULED).succeedsWithin(PATIENCE).isEqualTo(READ);
+    assertThat(SCHEDULED).succeedsWithin(PATIENCE).isEqualTo(READ_NORMALIZED);
   }
 
   @Test
-  void aBatchKeepsTheSpellingOfItsValueInItsFile() {
-    var task = new BatchTask(BatchTask.BatchAction.SIGNAL, null, null, "go", NUMBERS);
-    var mapper = Json.MAPPER;
-    String stored = mapper.writeValueAsString(task);
+  void aScheduleThatAnOlderReleaseHasSavedIsIdenticalToItsRequest() {
+    ScheduleTiming leapDay = ScheduleTiming.cron("0 0 29 2 *", ZoneId.of("UTC"));
+    console
+        .client()
+        .schedules()
+        .create("old", leapDay, "show", "[0.0,1.5]", ScheduleOptions.DEFAULT);
 
-    assertThat(stored).contains("\"value\":" + NUMBERS);
-    assertThat(mapper.readValue(stored, BatchTask.class)).isEqualTo(task);
+    JsonNode reply =
+        send("PUT", "/schedules/old", "{'type':'show','cron':'0 0 29 2 *','input':[-0.0,1.5e0]}");
+
+    assertThat(reply.get("done").asBoolean()).isTrue();
   }
 
   @Test

@@ -59,7 +59,7 @@ class ShellTest {
           .containsExactly("cancel", "--reason=" + text, "order #2");
 
       BatchTask signal =
-          new BatchTask(BatchAction.SIGNAL, null, null, "go", StringNode.valueOf(text).toString());
+          new BatchTask(BatchAction.SIGNAL, null, null, "go", StringNode.valueOf(text));
       assertThat(arguments(signal.command()))
           .containsExactly("signal", "--value=\"" + text + '"', "order #2", "go");
       for (String stored : List.of(signal.command(), signal.legacyCommand())) {

@@ -19,10 +19,8 @@ import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.core.filter.FilteringParserDelegate;
 import tools.jackson.core.filter.JsonPointerBasedFilter;
 import tools.jackson.core.filter.TokenFilter;
-import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.cfg.JsonNodeFeature;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.UnrecognizedPropertyException;
@@ -106,17 +104,6 @@ public final class Json {
             TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
             false)) {
       return parser.nextToken() == null ? "null" : copy(parser);
-    }
-  }
-
-  /** Reads a property as its JSON, with numbers as they are spelled. */
-  public static final class Verbatim extends ValueDeserializer<String> {
-    /** Called by Jackson. */
-    public Verbatim() {}
-
-    @Override
-    public String deserialize(JsonParser parser, DeserializationContext context) {
-      return copy(parser);
     }
   }
 
