@@ -24,7 +24,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -76,8 +75,7 @@ public final class Transactions extends WorkflowStarts {
   private final TransactionScope scope;
   private final Duration retryTimeout;
 
-  /** Null unless the application has set it. */
-  private final @Nullable Integer maxPayloadBytes;
+  private final int maxPayloadBytes;
 
   private final Envelopes envelopes;
   private final StartOutbox outbox;
@@ -88,7 +86,7 @@ public final class Transactions extends WorkflowStarts {
       DataSource database,
       TransactionScope scope,
       Duration retryTimeout,
-      @Nullable Integer maxPayloadBytes,
+      int maxPayloadBytes,
       StartOutbox outbox,
       Envelopes envelopes) {
     this.outbox = outbox;
@@ -116,7 +114,7 @@ public final class Transactions extends WorkflowStarts {
         database,
         scope,
         DEFAULT_PATIENCE,
-        null,
+        DEFAULT_MAX_PAYLOAD_BYTES,
         new StartOutbox(ClusterIdentity.UNKNOWN),
         Envelopes.NONE);
   }
@@ -169,8 +167,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Returns a copy with the given size limit for step results, workflow inputs and start signals.
-   * Use the same value as for {@code NodeBuilder.maxPayloadBytes}.
+   * Returns a copy with the given size limit for step results and workflow inputs. A larger start
+   * signal only logs a warning. Use the same value as for {@code NodeBuilder.maxPayloadBytes}.
    */
   public Transactions withMaxPayloadBytes(int changed) {
     return new Transactions(database, scope, retryTimeout, changed, outbox, envelopes);
@@ -426,30 +424,29 @@ public final class Transactions extends WorkflowStarts {
     if (signal == null) {
       return;
     }
-    String what = "the value of signal " + signal.name() + " for workflow \"" + id + "\"";
-    String json = StartTable.json(signal);
-    if (maxPayloadBytes != null) {
-      checkSize(what, json);
-    } else if (json.getBytes(StandardCharsets.UTF_8).length > DEFAULT_MAX_PAYLOAD_BYTES) {
-      // The cluster may have a higher limit, or a payload store.
+    if (StartTable.json(signal).getBytes(StandardCharsets.UTF_8).length > maxPayloadBytes) {
+      // Only a warning, because the cluster may accept it.
       LOG.warn(
-          "{} exceeds the default limit of {} bytes. Unless the cluster allows more, the start will end in failedStarts()."
-              + " Call withMaxPayloadBytes with the cluster's limit, so that such a start is refused before it commits",
-          what,
-          DEFAULT_MAX_PAYLOAD_BYTES);
+          "the value of signal {} for workflow \"{}\" exceeds the limit of {} bytes (withMaxPayloadBytes)."
+              + " Unless the cluster has a higher limit or a payload store, the start will end in failedStarts()",
+          signal.name(),
+          id,
+          maxPayloadBytes);
     }
   }
 
   private String checkSize(String what, String json) {
-    int max = Objects.requireNonNullElse(maxPayloadBytes, DEFAULT_MAX_PAYLOAD_BYTES);
-    int bytes = json.length() > max ? json.length() : json.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > max) {
+    int bytes =
+        json.length() > maxPayloadBytes
+            ? json.length()
+            : json.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes > maxPayloadBytes) {
       throw new LimitExceededException(
           what
               + " has "
               + bytes
               + " bytes, but the limit is "
-              + max
+              + maxPayloadBytes
               + ": store large data in your own tables; nothing was committed");
     }
     return json;

@@ -12,7 +12,7 @@ import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Without an explicit limit, only the cluster knows whether it accepts a start's signal. */
+/** Only the cluster knows whether it accepts a start's signal. */
 @Isolated
 class LargeSignalTest {
   @Test
@@ -38,7 +38,7 @@ class LargeSignalTest {
     }
 
     assertThat(log.toString(StandardCharsets.UTF_8))
-        .contains("\"w1200000\" exceeds the default limit", "withMaxPayloadBytes")
+        .contains("\"w1200000\" exceeds the limit", "withMaxPayloadBytes")
         .doesNotContain("w1000000");
   }
 }

@@ -432,25 +432,21 @@ abstract class StartsContract {
   }
 
   @Test
-  void aSignalAboveAnExplicitLimitIsRefusedBeforeTheCommit() {
-    StartOptions large = StartOptions.DEFAULT.withSignal("word", "x".repeat(200));
+  void aSignalAboveTheLimitIsLeftToTheCluster() {
+    String word = "x".repeat(200);
     Transactions limited = transactions.withMaxPayloadBytes(100);
-    assertThatThrownBy(
-            () ->
-                limited.<@Nullable Void, RuntimeException>inTransaction(
-                    connection -> {
-                      assertThatThrownBy(
-                              () ->
-                                  limited
-                                      .joining(connection)
-                                      .with(large)
-                                      .start(AWAITS_SIGNAL, "large", "a"))
-                          .isInstanceOf(LimitExceededException.class);
-                      limited.with(large).start(AWAITS_SIGNAL, "large", "a");
-                      return null;
-                    }))
-        .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("the value of signal word for workflow \"large\" has 202 bytes");
+    limited.<@Nullable Void, RuntimeException>inTransaction(
+        connection -> {
+          limited
+              .joining(connection)
+              .with(StartOptions.DEFAULT.withSignal("word", word))
+              .start(AWAITS_SIGNAL, "large", "a");
+          return null;
+        });
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      awaitAllSent();
+    }
+    assertThat(client.handle("large", String.class).result()).isEqualTo("a" + word);
   }
 
   @Test
