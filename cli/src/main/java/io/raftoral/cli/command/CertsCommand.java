@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
     description = {
       "Generate development certificates: a certificate authority (CA), and node and client certificates.",
       "An existing CA in DIR is reused. The named certificates are regenerated, and running nodes reload"
-          + " them within about two seconds. Copies of the replaced files are kept in DIR/replaced."
+          + " them within about two seconds. Copies of the replaced files are kept in DIR/.replaced."
     },
     mixinStandardHelpOptions = true)
 public final class CertsCommand implements Callable<Integer> {

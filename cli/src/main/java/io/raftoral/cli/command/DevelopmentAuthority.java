@@ -266,7 +266,7 @@ final class DevelopmentAuthority {
         // Only the owner can enter a temporary directory.
         copies =
             Files.createTempDirectory(
-                Files.createDirectories(directory.resolve("replaced")),
+                Files.createDirectories(directory.resolve(".replaced")),
                 Times.seconds(Instant.now()).replace(":", "") + "-");
       }
       Path copy = copies.resolve(file.getFileName());

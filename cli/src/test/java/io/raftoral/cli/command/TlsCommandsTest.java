@@ -136,7 +136,8 @@ class TlsCommandsTest {
 
     String printed = CommandResult.of("certs", "--out", out.toString(), "--nodes", "n4").out();
 
-    try (Stream<Path> directories = Files.list(out.resolve("replaced"))) {
+    // The directory is hidden, because a subdirectory would fail a script's "cp certs/* target".
+    try (Stream<Path> directories = Files.list(out.resolve(".replaced"))) {
       Path copies = directories.findFirst().orElseThrow();
       assertThat(printed).contains(copies.toString());
       assertThat(copies.resolve("client.key")).hasContent(key);
