@@ -1,5 +1,6 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.workflow.RefusedException;
@@ -15,12 +16,15 @@ import io.raftoral.workflow.worker.WorkerRuntime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
 
 /**
  * The client's side of a request: picks a node, passes the request to its production request
  * server, and advances virtual time until the response arrives.
  */
 final class SimulatedRequester implements Requester {
+  private static final Logger LOG = QueuedLog.of(SimulatedRequester.class);
+
   /** The default client timeout. It is effectively infinite, so the session's timeout applies. */
   static final Duration DEFAULT_TIMEOUT = Duration.ofDays(36_500);
 
@@ -84,7 +88,8 @@ final class SimulatedRequester implements Requester {
   /**
    * Sends a command to the leader, which routes it, and retries until there is a final response.
    * After {@link Session#WAIT_TIMEOUT} it returns the last refusal, as a real client does at its
-   * timeout.
+   * timeout, but only in edition 3 or under a fault plan: released tests may wait longer for a
+   * queue.
    */
   private Answer send(Request request, Request.Command command) {
     Session session = cluster.session();
@@ -109,10 +114,18 @@ final class SimulatedRequester implements Requester {
         return response.join();
       }
       if (session.control().nowNanos() > deadlineNanos && response.isDone()) {
-        if (response.isCompletedExceptionally()) {
+        if (session.faults() == null && !session.operatorWaits().hasEdition3()) {
+          LOG.warn(
+              "a request has been refused for ten simulated minutes, and is still retried; edition 3 throws the refusal: {}",
+              response.isCompletedExceptionally()
+                  ? response.exceptionNow().toString()
+                  : response.join());
+          deadlineNanos = Long.MAX_VALUE;
+        } else if (response.isCompletedExceptionally()) {
           throw (RefusedException) response.exceptionNow();
+        } else {
+          return response.join();
         }
-        return response.join();
       }
       session.runFor(RETRY_DELAY, () -> false);
     }

@@ -92,6 +92,28 @@ class VirtualTimeLimitsTest {
     assertThat(processed).containsExactly(1, 60);
   }
 
+  @DistributedWorkflow(edition = 2)
+  public static class OlderSleeper {
+    public void run() {
+      Workflow.sleep(Duration.ofSeconds(610));
+    }
+  }
+
+  @Test
+  void beforeEdition3AStartWaitsUntilItsQueueHasCapacity() {
+    VirtualCluster.of(1)
+        .register(OlderSleeper.class)
+        .queue("one", QueueLimits.atMost(1).withWaiting(1))
+        .run(
+            cluster -> {
+              RaftoralClient client = cluster.client().with(StartOptions.DEFAULT.withQueue("one"));
+              for (String id : List.of("running", "waiting", "delayed")) {
+                client.start(OlderSleeper::run, id);
+              }
+              assertThat(client.describe("running").summary().status().ended()).isTrue();
+            });
+  }
+
   @Test
   void aStartInAFullQueueIsEventuallyRefused() {
     VirtualCluster.of(1)
