@@ -669,14 +669,14 @@ class RunEndTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"timer", "branch", "child"})
-  void anEventWaitsOnlyForTheSignalsThatPrecedeIt(String event) {
+  @CsvSource({"2, timer", "2, branch", "2, child", "3, timer", "3, branch", "3, child"})
+  void onlyInEdition3AnEventPrecedesLaterSignals(int edition, String event) {
     var child =
         WorkflowType.of("child", 1, Integer.class, Integer.class, (c, _) -> sleep(c, 10))
             .withEdition(2);
     var type =
         type(
-            2,
+            edition,
             (context, _) -> {
               context.onSignal("work", Integer.class, (Integer _) -> step(context, "work", 1_200));
               switch (event) {
@@ -696,8 +696,9 @@ class RunEndTest {
             .session()
             .runFor(Duration.between(cluster.now(), start.plusSeconds(i)), () -> false);
       }
+      cluster.advance(ofSeconds(30));
 
-      assertThat(calls.indexOf("due")).isBetween(10, 14);
+      assertThat(calls.indexOf("due")).isBetween(edition == 3 ? 10 : 30, edition == 3 ? 14 : 30);
     }
   }
 

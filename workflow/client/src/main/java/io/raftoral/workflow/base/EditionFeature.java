@@ -112,6 +112,9 @@ public enum EditionFeature {
   /** {@code receive} returns before later updates are handled, unless signals have handlers too. */
   RECEIVE_BEFORE_UPDATES(3),
 
+  /** A due timer or child result does not wait for messages that arrive later. */
+  EVENTS_BEFORE_LATER_MESSAGES(3),
+
   /** A cancelled {@code any} throws the cancellation, even if its first branch has failed. */
   CANCELLED_ANY(3),
 

@@ -3,33 +3,38 @@ package io.raftoral.workflow.engine;
 import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.WorkflowType;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The order of timers and messages that are due at the same time. */
 class DueEventsTest {
   @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2"})
-  void aTimerTakesTheMessageForWhichAnEarlierTimerWaits(Rules rules) {
+  @ValueSource(ints = {2, 3})
+  void aTimerTakesTheMessageForWhichAnEarlierTimerWaits(int edition) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  List<String> events = new ArrayList<>();
-                  context.onSignal("add", String.class, events::add);
-                  context.onSignal(
-                      "remind",
-                      String.class,
-                      _ -> {
-                        context.sleep(SECOND);
-                        events.add("reminder");
-                      });
-                  context.sleep(SECOND.multipliedBy(2));
-                  return String.join(" ", events);
-                }));
+            WorkflowType.<String, String>of(
+                    "w",
+                    1,
+                    String.class,
+                    String.class,
+                    (context, _) -> {
+                      List<String> events = new ArrayList<>();
+                      context.onSignal("add", String.class, events::add);
+                      context.onSignal(
+                          "remind",
+                          String.class,
+                          _ -> {
+                            context.sleep(SECOND);
+                            events.add("reminder");
+                          });
+                      context.sleep(SECOND.multipliedBy(2));
+                      return String.join(" ", events);
+                    })
+                .withEdition(edition));
     cluster.signal("remind", "");
     cluster.proposeSignal("add", "a");
     cluster.commitOnce();
