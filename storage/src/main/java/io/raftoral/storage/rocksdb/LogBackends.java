@@ -73,6 +73,9 @@ public final class LogBackends {
    */
   public LogBackend open(@Nullable LogLayout type) {
     RocksLibrary.load();
+    if (created) {
+      new RocksFiles(directory, name).deleteTrash();
+    }
     NewestWal.require(directory, name, true);
     return switch (type) {
       case SEGMENTS -> segments();

@@ -24,8 +24,9 @@ import java.util.zip.CRC32C;
  *     just a torn last write. False if the file continues with an unwritten sector, because a power
  *     failure can keep later sectors and lose earlier ones
  * @param hangsRocksDb whether the invalid fragment has the type of a recycled log
+ * @param isCutOff whether the only possible fault is that the file ends within a record
  */
-record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb) {
+record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb, boolean isCutOff) {
   /** The offset of a fragment's type, which is never zero. */
   static final int TYPE_AT = 6;
 
@@ -43,6 +44,7 @@ record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb)
     ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     long validBytes = 0;
     int invalidType = -1;
+    boolean isCutOff = true;
     try (InputStream in = Files.newInputStream(file)) {
       for (long start = 0; block.limit() == BLOCK_BYTES; start += BLOCK_BYTES) {
         block.limit(in.readNBytes(block.array(), 0, BLOCK_BYTES));
@@ -50,7 +52,7 @@ record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb)
           int type = Byte.toUnsignedInt(block.get(at + TYPE_AT));
           if (invalidType >= 0) {
             if ((type == FULL || type == FIRST) && isValid(block, at)) {
-              return new RecordScan(validBytes, true, isRecycled(invalidType));
+              return new RecordScan(validBytes, true, isRecycled(invalidType), false);
             }
             at++;
           } else if (isValid(block, at)) {
@@ -58,14 +60,15 @@ record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb)
             validBytes = type == FIRST || type == MIDDLE ? validBytes : start + at;
           } else if (validBytes > 0 && start + at == validBytes && isUnwritten(block, at)) {
             // Zeros at offset 0 are different: another program has emptied the open file.
-            return new RecordScan(validBytes, false, isRecycled(type));
+            return new RecordScan(validBytes, false, isRecycled(type), false);
           } else {
             invalidType = type;
+            isCutOff = block.limit() < BLOCK_BYTES && end(block, at) > block.limit();
           }
         }
       }
     }
-    return new RecordScan(validBytes, false, isRecycled(invalidType));
+    return new RecordScan(validBytes, false, isRecycled(invalidType), isCutOff);
   }
 
   /** Whether the rest of the sector contains only zeros. */

@@ -89,6 +89,22 @@ final class RocksFiles {
     }
   }
 
+  /**
+   * Deletes the obsolete files that RocksDB had not finished with. It would only do so after it has
+   * opened, which fails on a full disk.
+   */
+  void deleteTrash() {
+    try {
+      for (String name : names()) {
+        if (name.endsWith(".trash")) {
+          Files.deleteIfExists(directory.resolve(name));
+        }
+      }
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
   /** Durably creates the marker file. */
   void markCreated() {
     try {

@@ -20,6 +20,7 @@ import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.log.TableBackend;
 import io.raftoral.storage.table.RawBatch.Family;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -167,15 +168,19 @@ class PlainBackendTest {
 
   @ParameterizedTest
   @EnumSource
-  void aDeletionThatACrashInterruptedIsFinishedAfterTheRestart(LogLayout layout)
+  void aDeletionThatACrashInterruptedIsFinishedBeforeTheLogOpens(LogLayout layout)
       throws IOException {
     writeFile(1, 1, 10);
     rocks.close();
-    Files.write(directory.resolve("000003.sst.trash"), new byte[5 << 20]);
+    Path trash = directory.resolve("000003.sst.trash");
+    // RocksDB would need seconds for this sparse file.
+    try (RandomAccessFile file = new RandomAccessFile(trash.toFile(), "rw")) {
+      file.setLength(1 << 30);
+    }
 
     try (DiskLogStore reopened = DiskLogStore.open(directory, layout, OPTIONS)) {
+      assertThat(trash).doesNotExist();
       assertThat(reopened.open(GROUP).entries(1, 11, Long.MAX_VALUE)).isEqualTo(entries(1, 1, 10));
-      awaitNoTrash();
     }
   }
 
