@@ -11,8 +11,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An update that follows a received signal does not change that signal's meaning unnoticed. */
 class ReceiveOrderTest {
@@ -34,7 +37,14 @@ class ReceiveOrderTest {
     if (form.equals("with a signal handler")) {
       context.onSignal("add", Integer.class, amount::addAndGet);
     }
-    context.receive("approve", String.class);
+    Supplier<String> receive = () -> context.receive("approve", String.class);
+    switch (form) {
+      case "race" ->
+          context.race(List.of(receive::get, () -> context.receive("reject", String.class)));
+      case "all" -> context.all(List.of(receive::get));
+      case "nested" -> context.all(List.of(() -> context.any(List.of(receive::get))));
+      default -> receive.get();
+    }
     decided.set(true);
     return amount.get();
   }
@@ -59,12 +69,14 @@ class ReceiveOrderTest {
     }
   }
 
-  @Test
-  void aValidatorSeesWhatTheCodeDidWithTheSignal() {
-    Observed observed = changeAfterApproval(3, "guarded");
+  @ParameterizedTest
+  @ValueSource(strings = {"guarded", "race", "all", "nested"})
+  void aValidatorSeesWhatTheCodeDidWithTheSignal(String form) {
+    Observed observed = changeAfterApproval(3, form);
 
     assertThat(observed.approved()).isEqualTo(2_000);
     assertThat(observed.refusal()).isInstanceOf(UpdateFailedException.class);
+    assertThat(observed.warnings()).isEmpty();
   }
 
   @Test
@@ -79,9 +91,10 @@ class ReceiveOrderTest {
         .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
   }
 
-  @Test
-  void editionTwoHandlesTheUpdateFirstAndWarns() {
-    assertThat(changeAfterApproval(2, "guarded"))
+  @ParameterizedTest
+  @ValueSource(strings = {"guarded", "race"})
+  void editionTwoHandlesTheUpdateFirstAndWarns(String form) {
+    assertThat(changeAfterApproval(2, form))
         .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
   }
 }

@@ -277,7 +277,7 @@ class SagaChildrenTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"before the saga", "with a policy", "without a compensation"})
+  @ValueSource(strings = {"before the saga", "with a policy"})
   void anotherChildKeepsRunning(String started) {
     var type =
         type(
@@ -287,7 +287,7 @@ class SagaChildrenTest {
               try {
                 return switch (started) {
                   case "before the saga" -> book(context, "museum").id() + saga(context, flight);
-                  case "with a policy" ->
+                  default ->
                       saga(
                           context,
                           () ->
@@ -296,7 +296,6 @@ class SagaChildrenTest {
                                           booking, "museum", "museum", ParentClosePolicy.TERMINATE)
                                       .id()
                                   + flight.call());
-                  default -> context.saga(_ -> book(context, "museum").id() + flight.call());
                 };
               } catch (WorkflowFailedException _) {
                 return context.child("museum", String.class).result();

@@ -109,6 +109,9 @@ public enum EditionFeature {
   /** A saga cancels its open children, and waits for them, before it compensates. */
   SAGAS_END_CHILDREN(3),
 
+  /** The loser of a race waits for the children that it cancels. */
+  RACES_END_CHILDREN(3),
+
   /** {@code receive} returns before later updates are handled, unless signals have handlers too. */
   RECEIVE_BEFORE_UPDATES(3),
 

@@ -34,6 +34,9 @@ final class BranchWaits {
   private final RunContext context;
   private final SignalDispatcher dispatcher;
 
+  /** A signal that a cooperative branch has received since the main branch last resumed. */
+  private volatile @Nullable String receivedByBranch;
+
   BranchWaits(RunContext context, SignalDispatcher dispatcher) {
     this.context = context;
     this.dispatcher = dispatcher;
@@ -257,15 +260,17 @@ final class BranchWaits {
       }
       boolean byCondition = isCondition && outcome == null;
       boolean overtaken = handleOvertakingMessages(branch);
-      boolean bySignal = outcome instanceof Outcome.Received;
+      String received = signalThatResumes(branch, outcome);
+      boolean bySignal = received != null;
       if (overtaken && bySignal && branch.scope().hasHandler(true)) {
         context.warn(
             RunWarning.CODE,
             "later messages were handled before receive returned the signal \""
-                + signal
+                + received
                 + "\", so no validator knew of it; check the result. Handle that signal in a handler, and await what it sets");
       }
-      if (mayHandleMessagesFirst(branch, byCondition, bySignal)) {
+      if (mayHandleMessagesFirst(
+          branch, byCondition || outcome instanceof Outcome.Received, bySignal)) {
         context.lastTurn().onResumed(branch);
       }
       if (!(overtaken && byCondition)) {
@@ -275,11 +280,22 @@ final class BranchWaits {
     return null;
   }
 
+  /** Returns the signal that a wait has received, itself or through the branches that it joins. */
+  private @Nullable String signalThatResumes(Branch branch, @Nullable Outcome outcome) {
+    String own = outcome instanceof Outcome.Received received ? received.entry().name() : null;
+    if (branch.turn() == null || branch.scope().belongsToHandler()) {
+      return own;
+    }
+    String name = own == null ? receivedByBranch : own;
+    receivedByBranch = branch.path().equals(BranchPath.MAIN) ? null : name;
+    return name;
+  }
+
   /** Whether messages that overtake the run's end may be handled before a wait returns. */
-  private boolean mayHandleMessagesFirst(Branch branch, boolean byCondition, boolean bySignal) {
+  private boolean mayHandleMessagesFirst(Branch branch, boolean byMessage, boolean bySignal) {
     if (!context.has(EditionFeature.MESSAGES_BEFORE_RESUMING)) {
       // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
-      return !(byCondition || bySignal);
+      return !byMessage;
     }
     // A signal has been acknowledged, so it must count. An update can still be rejected.
     return !bySignal

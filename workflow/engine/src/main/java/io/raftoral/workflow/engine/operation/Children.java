@@ -207,18 +207,63 @@ final class Children {
 
   /** Cancels the open children of the current branch, because another has decided the join. */
   void cancelOpen() {
-    Set<String> open = openByBranch.remove(context.branch().path());
-    for (String id : open == null ? Set.<String>of() : open) {
-      tryCancel(id, "the branch that started this child was cancelled");
+    BranchPath branch = context.branch().path();
+    Set<String> open =
+        context.has(EditionFeature.RACES_END_CHILDREN)
+            ? openByBranch.get(branch)
+            : openByBranch.remove(branch);
+    for (String id : open == null ? List.<String>of() : List.copyOf(open)) {
+      if (!context.has(EditionFeature.RACES_END_CHILDREN)
+          || unawaited.getOrDefault(id, Unawaited.CANCELLED) != Unawaited.CANCELLED) {
+        tryCancel(id, "the branch that started this child was cancelled");
+      }
     }
   }
 
   /**
-   * Cancels those of a failed saga's children that may be open, and waits until they have ended.
+   * Waits for the children that {@link #cancelOpen} has cancelled in the loser of a race, whose
+   * code has ended. Returns whether there were any.
+   */
+  boolean awaitLost() {
+    Set<String> open = openByBranch.remove(context.branch().path());
+    if (open == null || open.isEmpty()) {
+      return false;
+    }
+    context.branch().scope().removeHandlers();
+    try {
+      for (String id : context.branch().sagas().runWithShield(() -> end(open))) {
+        warnLost(id, "completed");
+      }
+    } catch (LimitExceededException _) {
+      // The journal is full, so the children that are still open are reported.
+    }
+    StateReader reader = context.services().reader();
+    for (String id : open) {
+      RunInfo child = reader.info(id);
+      if (child == null ? unawaited.containsKey(id) : reader.isOpen(id, child.run())) {
+        warnLost(id, "was still open");
+      }
+    }
+    return true;
+  }
+
+  private void warnLost(String id, String state) {
+    context.warn(
+        RunWarning.OUTCOME_UNKNOWN,
+        "child \""
+            + id
+            + "\" "
+            + state
+            + " after its branch had lost a race; check whether its work must be undone."
+            + " Put a saga inside the branch, and register the compensation before you start the child");
+  }
+
+  /**
+   * Cancels those of these children that may be open, and waits until they have ended.
    *
    * @return the children that completed nevertheless
    */
-  List<String> endBeforeCompensation(Collection<String> ids) {
+  List<String> end(Collection<String> ids) {
     List<String> open =
         ids.stream().filter(unawaited::containsKey).limit(MAX_ENDED_BY_SAGA).toList();
     for (String id : open) {
@@ -235,6 +280,8 @@ final class Children {
       Outcome end = awaitEnd(id, untilMs);
       context.incarnation.exemptLastPosition();
       if (!(end instanceof Outcome.ChildEnded ended)) {
+        // An enclosing saga or race does not wait again.
+        open.forEach(unawaited::remove);
         break;
       }
       if (isCancelled && ended.result() instanceof Result.Value) {

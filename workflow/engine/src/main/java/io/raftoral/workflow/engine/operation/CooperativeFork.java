@@ -47,6 +47,9 @@ final class CooperativeFork<T extends @Nullable Object> {
   /** Whether a cancellation has ended a branch of an {@code any}. */
   private boolean hasCancelledBranch;
 
+  /** Whether a branch has returned with the steps of a saga. */
+  private boolean hasKeptSaga;
+
   private boolean decidedBeforeParentCancel;
   private int decidedBy = ForkJoin.NO_DECIDING_BRANCH;
 
@@ -111,6 +114,7 @@ final class CooperativeFork<T extends @Nullable Object> {
       parent.sagas().unsettledSteps().markOutlastedCancel();
     }
     if (failure != null) {
+      warnIfSagaKept();
       // The result of a loser is ignored.
       if (hasCancelledBranch
           && !(failure instanceof WorkflowCancelledException)
@@ -188,12 +192,18 @@ final class CooperativeFork<T extends @Nullable Object> {
 
       thrown = failed;
     }
-    if (decidedBy == ForkJoin.NO_DECIDING_BRANCH) {
-      context.children().passOpenTo(parent.path());
-    } else {
+    if (decidedBy != ForkJoin.NO_DECIDING_BRANCH) {
       context.children().cancelOpen();
       ForkJoin.warnIfRetryAbandoned(branch, join);
+      // Otherwise the parent is unwound, and an enclosing saga or race waits for the children.
+      if (join != Outcome.Join.ALL
+          && !(failure instanceof WorkflowCancelledException)
+          && context.children().awaitLost()) {
+        // The wait was shielded, so the saga has to look for a cancellation before it ends.
+        parent.sagas().unsettledSteps().markOutlastedCancel();
+      }
     }
+    context.children().passOpenTo(parent.path());
     if (thrown == null && branch.sagas().hasKeptSaga) {
       accountForKeptSaga();
     }
@@ -216,12 +226,26 @@ final class CooperativeFork<T extends @Nullable Object> {
   /** A loser can return too, if shielded cleanup follows its saga. */
   private void accountForKeptSaga() {
     if (join == Outcome.Join.ALL || decidedBy == ForkJoin.NO_DECIDING_BRANCH) {
+      hasKeptSaga = true;
       parent.sagas().hasKeptSaga |= !parent.cancellation().hasOwnShield();
     } else {
       context.warn(
           RunWarning.OUTCOME_UNKNOWN,
           "a branch lost a race after its saga had ended, so it kept that saga's steps; check whether they must be undone."
               + " Move the code that follows the saga into it");
+    }
+  }
+
+  /** An enclosing saga may have a compensation for such steps. */
+  private void warnIfSagaKept() {
+    if (hasKeptSaga
+        && join == Outcome.Join.ALL
+        && !parent.sagas().isInSaga()
+        && context.warnsOfUnaccountedSteps()) {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "an all failed or was cancelled after the saga of one branch had ended, so it kept that saga's steps;"
+              + " check whether they must be undone. Put one saga around the all");
     }
   }
 

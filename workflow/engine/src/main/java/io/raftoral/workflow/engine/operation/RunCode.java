@@ -198,6 +198,9 @@ public final class RunCode implements RunProgram {
       if (!continues && info.origin().onParentClose().isCancelledWithParent()) {
         reportUnsettledSteps(branch, completes);
       }
+      if ((completes || end.status() == RunStatus.FAILED) && context.warnsOfUnaccountedSteps()) {
+        branch.incarnation().handlerGate().warnIfCompensated();
+      }
       if (!end.transfersChildren()) {
         context.children().warnOfUnfinishedCleanup();
       }

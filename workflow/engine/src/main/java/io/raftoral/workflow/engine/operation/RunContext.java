@@ -370,7 +370,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                 }
                 return result;
               },
-              ids -> children().endBeforeCompensation(ids));
+              ids -> children().end(ids));
     } catch (Exception failed) {
       inheritedKeys.dropOvertaken(branch);
       throw failed;

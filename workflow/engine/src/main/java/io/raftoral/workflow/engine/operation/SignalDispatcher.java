@@ -110,7 +110,6 @@ final class SignalDispatcher {
       }
       return;
     }
-    context.handlers().warnIfLate(entry);
     context.scheduler().startHandler(entry.name(), () -> runHandler(entry));
   }
 
@@ -146,9 +145,13 @@ final class SignalDispatcher {
                   + " was rejected by the validator of the update with that name; send it as an update to get the error");
         }
       } else {
+        context.handlers().warnIfLate(entry);
         Object handlerResult = handler.code().apply(argument);
         if (!scope.cancellation().hasObservedCancel()) {
           context.incarnation.handlerGate().onHandlerFinished(entry.name());
+        }
+        if (entry.update()) {
+          context.incarnation.handlerGate().onUpdateAccepted(entry.name());
         }
         returned = new TypedValue(context.payloads(), handler.result(), handlerResult);
         result =

@@ -35,6 +35,9 @@ public final class BranchSagas {
   /** The steps of the innermost saga or compensation of this branch; null outside them. */
   private @Nullable UnsettledSteps sagaSteps;
 
+  /** The steps of the saga or compensation in which this branch was forked, or null. */
+  private final @Nullable UnsettledSteps inheritedSteps;
+
   private @Nullable FailedStep failedStep;
 
   /**
@@ -68,7 +71,8 @@ public final class BranchSagas {
     this.host = host;
     forkedByCompensation = parent != null && parent.isCompensating();
     compensation = parent == null || isHandler ? null : parent.compensation;
-    sagaSteps = parent == null || isHandler ? null : parent.sagaSteps;
+    inheritedSteps = parent == null || isHandler ? null : parent.sagaSteps;
+    sagaSteps = inheritedSteps;
   }
 
   /** Runs code that no cancellation from outside interrupts. Records nothing. */
@@ -79,6 +83,12 @@ public final class BranchSagas {
       // This cleanup may be meant to undo a step that was interrupted or has timed out.
       unsettledSteps().warnAboutEffects(branch.incarnation()::warn);
     }
+    return runWithShield(code);
+  }
+
+  /** Like {@link #runShielded}, for the engine's own waits, which undo no step. */
+  public <T extends @Nullable Object, E extends Exception> T runWithShield(Shielded.Call<T, E> code)
+      throws E {
     branch.cancellation().enterShield();
     try {
       return code.call();
@@ -128,15 +138,20 @@ public final class BranchSagas {
       if (ending.isFailure()) {
         suspendIfListed(failed);
       }
-      if (compensations.isEmpty() || !host.info().has(EditionFeature.SAGAS_END_CHILDREN)) {
-        warnAboutUnsettled(own, !compensations.isEmpty());
+      boolean hasCompensations = !compensations.isEmpty();
+      if (!hasCompensations && own.children().isEmpty()
+          || !host.info().has(EditionFeature.SAGAS_END_CHILDREN)) {
+        warnAboutUnsettled(own, hasCompensations);
       } else {
         own.markCompensated();
+        UnsettledSteps undoing =
+            hasCompensations || outer == null || outer.equals(inheritedSteps) ? own : outer;
         // As a compensation, this is shielded, and a restart does not take it for progress.
         Saga.Compensation first =
             () -> {
-              own.warnAboutCompleted(endChildren.apply(own.children()), branch.incarnation()::warn);
-              warnAboutUnsettled(own, true);
+              undoing.warnAboutCompleted(
+                  endChildren.apply(own.children()), branch.incarnation()::warn);
+              warnAboutUnsettled(own, hasCompensations);
             };
         compensations.push(marked(first, saga, compensations.size()));
       }
@@ -224,6 +239,10 @@ public final class BranchSagas {
     return branch.scope().belongsToHandler()
         ? branch.incarnation().handlerSteps()
         : branch.incarnation().unsettledSteps();
+  }
+
+  public boolean isInSaga() {
+    return sagaSteps != null;
   }
 
   /** Whether the code is in a shield that the innermost saga encloses. */

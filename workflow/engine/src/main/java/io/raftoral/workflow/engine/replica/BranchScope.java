@@ -347,6 +347,11 @@ public final class BranchScope {
     return handlers.keySet();
   }
 
+  /** Leaves further messages in the inbox, because this branch's code has ended. */
+  public void removeHandlers() {
+    handlers = Map.of();
+  }
+
   /** Whether this branch has a handler for updates, or else for signals. */
   public boolean hasHandler(boolean forUpdates) {
     return handlers.values().stream().anyMatch(handler -> handler.update() == forUpdates);

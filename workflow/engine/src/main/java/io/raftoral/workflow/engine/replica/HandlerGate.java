@@ -40,6 +40,9 @@ public final class HandlerGate {
   private final AtomicLong finishedHandlers = new AtomicLong();
   private volatile String lastHandler = "";
 
+  /** An update that was handled while the main code compensated, if that has not waited since. */
+  private volatile @Nullable String handledWhileCompensating;
+
   HandlerGate(Incarnation incarnation) {
     this.incarnation = incarnation;
   }
@@ -102,6 +105,13 @@ public final class HandlerGate {
     finishedHandlers.incrementAndGet();
   }
 
+  /** Called when an update has succeeded, which its caller learns. */
+  public void onUpdateAccepted(String name) {
+    if (!isCleanupWaiting() && main().sagas().hasOwnCompensation()) {
+      handledWhileCompensating = name;
+    }
+  }
+
   /**
    * Called at the end of a handler's branch, which may have passed a continuation to the main one.
    */
@@ -124,6 +134,9 @@ public final class HandlerGate {
     }
     BranchCancellation cancellation = branch.cancellation();
     if (!cancellation.isShielded()) {
+      if (!branch.scope().belongsToHandler()) {
+        handledWhileCompensating = null;
+      }
       if (!cancellation.isOwnCancelPending()) {
         onNormalCode(branch);
       }
@@ -169,6 +182,19 @@ public final class HandlerGate {
               + lastHandler
               + " was handled after continueAsNew was called, so the next run's input does not reflect it;"
               + " clean up first, await Workflow.handlersFinished(), and then continue as new in the entry method");
+    }
+  }
+
+  /** Reports an update that came too late for a saga whose failure has ended the run. */
+  public void warnIfCompensated() {
+    String name = handledWhileCompensating;
+    if (name != null) {
+      incarnation.warn(
+          RunWarning.LATE_MESSAGE,
+          "update "
+              + name
+              + " was handled while a saga was compensating, and the run then ended; check what its caller was told."
+              + " Set a field before the saga fails, and check it in the update's validator");
     }
   }
 

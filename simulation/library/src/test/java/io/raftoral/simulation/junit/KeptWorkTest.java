@@ -1,0 +1,319 @@
+package io.raftoral.simulation.junit;
+
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * In edition 3, work that a failed saga or a losing branch never received is undone or reported.
+ */
+class KeptWorkTest {
+  private final Set<String> held = new HashSet<>();
+  private final Set<String> keys = new HashSet<>();
+  private final List<String> calls = new ArrayList<>();
+
+  /** Takes a second to book, in a saga if the name starts with "undoable". */
+  private final WorkflowType<String, String> leg =
+      WorkflowType.<String, String>of(
+              "leg",
+              1,
+              String.class,
+              String.class,
+              (context, what) ->
+                  what.startsWith("undoable") ? bookInSaga(context, what) : book(context, what))
+          .withEdition(3);
+
+  private String step(WorkflowContext context, String name, Runnable call) {
+    return context
+        .sideEffect(
+            name,
+            String.class,
+            effect -> {
+              String key = effect.idempotencyKey();
+              SimulatedCall.taking(ofSeconds(1)).run(() -> receive(key, call));
+              calls.add(name);
+              return name;
+            })
+        .withTimeout(ofSeconds(30))
+        .call();
+  }
+
+  private void receive(String key, Runnable call) {
+    if (keys.add(key)) {
+      call.run();
+    }
+  }
+
+  private String book(WorkflowContext context, String what) {
+    step(context, "book", () -> held.add(what));
+    return what;
+  }
+
+  private void release(WorkflowContext context, String what) {
+    step(context, "release", () -> held.remove(what));
+  }
+
+  private String bookInSaga(WorkflowContext context, String what) {
+    return context.saga(
+        saga -> {
+          saga.compensateWith(() -> release(context, what));
+          return book(context, what);
+        });
+  }
+
+  private String child(WorkflowContext context, String what) {
+    return context.startChild(leg, what, what).result();
+  }
+
+  private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
+    return WorkflowType.of("trip", 1, String.class, String.class, code).withEdition(3);
+  }
+
+  private static List<String> warnings(VirtualCluster cluster) {
+    return cluster.client().stream(RunFilter.ALL).toList().stream()
+        .flatMap(run -> cluster.client().warnings(run.workflowId(), run.run()).stream())
+        .map(RunWarning::kind)
+        .toList();
+  }
+
+  /** Returns the kinds of warnings of the run and its children. */
+  private List<String> run(WorkflowCode<String, String> code, Consumer<VirtualCluster> meanwhile) {
+    var type = type(code);
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type, leg).open()) {
+      cluster.start(type, "w", "");
+      meanwhile.accept(cluster);
+      cluster.advance(ofHours(1));
+      assertThat(cluster.describe("w").summary().status().ended()).isTrue();
+      return warnings(cluster);
+    }
+  }
+
+  private static void cancelDuringFirstStep(VirtualCluster cluster) {
+    cluster.advance(ofMillis(500));
+    cluster.client().cancel("w", "changed my mind");
+  }
+
+  @Test
+  void aChildThatPrecedesEveryCompensationIsReported() {
+    List<String> warnings =
+        run(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      child(context, "car");
+                      saga.compensateWith(() -> release(context, "car"));
+                      return book(context, "hotel");
+                    }),
+            KeptWorkTest::cancelDuringFirstStep);
+
+    assertThat(held).containsExactly("car");
+    assertThat(warnings).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+  }
+
+  @Test
+  void aSagaWithoutCompensationsEndsItsChildrenBeforeItThrows() {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              try {
+                context.saga(
+                    _ -> {
+                      context.startChild(leg, "car", "undoable car");
+                      context.sleep(ofMillis(500));
+                      throw new IllegalStateException("sold out");
+                    });
+              } catch (IllegalStateException _) {
+                step(context, "apologize", () -> {});
+              }
+              return "";
+            },
+            _ -> {});
+
+    assertThat(calls).containsExactly("book", "release", "apologize");
+    assertThat(warnings).isEmpty();
+  }
+
+  enum Race {
+    RACE,
+    ANY,
+    ALL_IN_A_LOSER,
+    SAGA_IN_A_LOSER
+  }
+
+  private String race(WorkflowContext context, Race form, String loser, long delayMs) {
+    Callable<String> first = () -> child(context, "undoable first");
+    AtomicBoolean booked = new AtomicBoolean();
+    Callable<String> second =
+        () -> {
+          context.sleep(ofMillis(delayMs));
+          booked.set(child(context, loser).equals(loser));
+          return loser;
+        };
+    Callable<String> waits =
+        () -> {
+          context.await(booked::get);
+          return "";
+        };
+    return switch (form) {
+      case RACE -> context.race(List.of(first, second));
+      case ANY -> context.any(List.of(first, second));
+      case ALL_IN_A_LOSER ->
+          context.race(List.of(first, () -> context.all(List.of(waits, second)).getLast()));
+      case SAGA_IN_A_LOSER -> context.race(List.of(first, () -> context.saga(_ -> second.call())));
+    };
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRaceReturnsAfterItsLosingChildHasCompensated(Race form) {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              race(context, form, "undoable second", 500);
+              return step(context, "confirm", () -> {});
+            },
+            _ -> {});
+
+    assertThat(calls).containsExactly("book", "book", "release", "confirm");
+    assertThat(held).containsExactly("undoable first");
+    assertThat(warnings).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aLosingChildThatCompletesIsReported(Race form) {
+    List<String> warnings = run((context, _) -> race(context, form, "second", 500), _ -> {});
+
+    assertThat(held).containsExactlyInAnyOrder("undoable first", "second");
+    assertThat(warnings).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+  }
+
+  static Stream<Arguments> plans() {
+    Race[] forms = Race.values();
+    return IntStream.range(0, forms.length * Integer.getInteger("faults.tries", 3))
+        .mapToObj(seed -> Arguments.of(forms[seed % forms.length], seed));
+  }
+
+  @ParameterizedTest(name = "{0}, seed {1}")
+  @MethodSource("plans")
+  void underFaultsARaceOfChildrenBooksOnceOrWarns(Race form, long seed) {
+    var type = type((context, _) -> race(context, form, "undoable second", seed % 3));
+    VirtualCluster.of(3)
+        .register(type, leg)
+        .faults(FaultPlan.fromSeed(seed).without("client"))
+        .run(
+            cluster -> {
+              String winner = cluster.start(type, "w", "").result();
+              cluster.advance(ofHours(1));
+
+              assertThat(cluster.describe("w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+              if (!warnings(cluster).contains(RunWarning.OUTCOME_UNKNOWN)) {
+                assertThat(held).containsExactly(winner);
+              }
+            });
+  }
+
+  private String failAfter(WorkflowContext context, long seconds) {
+    context.sleep(ofSeconds(seconds));
+    throw new IllegalStateException("sold out");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 5})
+  void aFailedAllReportsTheSagaThatAFinishedBranchKept(long seconds) {
+    List<String> warnings =
+        run(
+            (context, _) ->
+                context
+                    .<String>all(
+                        List.of(
+                            () -> bookInSaga(context, "car"), () -> failAfter(context, seconds)))
+                    .getFirst(),
+            _ -> {});
+
+    assertThat(held).hasSize(seconds == 0 ? 0 : 1);
+    assertThat(warnings).hasSameSizeAs(held);
+  }
+
+  /** The reservation expires after two seconds, and its release takes the third. */
+  private String reserve(WorkflowContext context, String form) {
+    AtomicBoolean confirmed = new AtomicBoolean();
+    AtomicBoolean expired = new AtomicBoolean();
+    context.<String, Boolean>onUpdate(
+        "confirm",
+        String.class,
+        Boolean.class,
+        _ -> {
+          if (form.equals("guarded") && expired.get()) {
+            throw new IllegalStateException("expired");
+          }
+        },
+        _ -> confirmed.compareAndSet(false, true));
+    try {
+      return context.saga(
+          saga -> {
+            saga.compensateWith(() -> release(context, "seat"));
+            book(context, "seat");
+            expired.set(!context.await(confirmed::get, ofSeconds(1)));
+            return expired.get() ? failAfter(context, 0) : "confirmed";
+          });
+    } catch (IllegalStateException failed) {
+      if (form.equals("throws")) {
+        throw failed;
+      }
+      if (form.equals("waits")) {
+        context.sleep(ofSeconds(1));
+      }
+      return "expired";
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"throws", "returns", "guarded", "waits"})
+  void anUpdateThatSucceedsDuringTheFinalCompensationIsReported(String form) {
+    List<String> warnings =
+        run(
+            (context, _) -> reserve(context, form),
+            cluster -> {
+              cluster.advance(ofMillis(2_500));
+              var _ =
+                  catchThrowable(
+                      () ->
+                          cluster
+                              .client()
+                              .handle("w", String.class)
+                              .update("confirm", Boolean.class, ""));
+            });
+
+    assertThat(held).isEmpty();
+    assertThat(warnings)
+        .isEqualTo(
+            Set.of("throws", "returns").contains(form)
+                ? List.of(RunWarning.LATE_MESSAGE)
+                : List.of());
+  }
+}
