@@ -21,7 +21,7 @@ class CheckoutFaultsTest {
     @ForAll @LongRange(max = 60) cancelAfterSeconds: Long,
   ) {
     val bank = FakeBank()
-    VirtualCluster.of(3).register(Checkout::class.java, bank).faults(faults).run<Exception> { cluster ->
+    VirtualCluster.of(3).register(Checkout::class.java, bank).faults(faults).run { cluster ->
       val run = cluster.start(Checkout::run, "o-1", Order("o-1", listOf(Item("tea", 450)), card = if (declinedFirst) "expired" else "visa"))
       run.signal(Checkout::useCard, "visa")
       cluster.advance(Duration.ofSeconds(cancelAfterSeconds))
