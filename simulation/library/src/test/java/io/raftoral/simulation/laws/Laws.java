@@ -56,7 +56,7 @@ final class Laws {
     if (execution.error != null) {
       String error = execution.error.toString();
       boolean blocked =
-          isIncompatiblyDeployed()
+          (isIncompatiblyDeployed() || isServiceCallRecordedLater())
               && (error.contains("different code than is deployed")
                   || error.contains("is not deterministic"));
       require(blocked, unlessEffectsWrite(Rule.RUN_ENDS_WITHOUT_DIVERGING), error);
@@ -600,6 +600,13 @@ final class Laws {
     return program.has(Construct.EFFECT_WRITES_FIELD, Construct.EFFECT_WRITES_ARGUMENT)
         ? Rule.EFFECT_WRITES_ARE_NOT_LOST
         : rule;
+  }
+
+  /** Edition 1 did not record a service's call, so the next edition needs a new version. */
+  private boolean isServiceCallRecordedLater() {
+    return violations.containsKey(Rule.SERVICE_CALL_IS_A_SIDE_EFFECT)
+        && program.change() == Program.Change.EDITION
+        && execution.events.contains(Event.DEPLOY);
   }
 
   private boolean isIncompatiblyDeployed() {
