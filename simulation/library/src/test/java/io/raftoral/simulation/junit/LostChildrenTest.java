@@ -1,7 +1,6 @@
 package io.raftoral.simulation.junit;
 
 import static java.time.Duration.ofHours;
-import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,8 +34,8 @@ class LostChildrenTest {
           .withEdition(3);
 
   private String leg(WorkflowContext context, String input) {
-    Duration time = ofSeconds(Long.parseLong(input.split(" ")[1]));
-    switch (input.split(" ")[0]) {
+    Duration time = ofSeconds(Long.parseLong(input.split(" ", 2)[1]));
+    switch (input.split(" ", 2)[0]) {
       case "sleeps" -> context.sleep(time);
       case "books" -> step(context, "book", time);
       case "shielded" -> context.shielded(() -> sleep(context, time));
@@ -250,7 +249,7 @@ class LostChildrenTest {
               }
             },
             cluster -> {
-              cluster.advance(ofMillis(2_000));
+              cluster.advance(ofSeconds(2));
               cluster.client().handle("w", String.class).signal("confirm", "");
             });
 
