@@ -9,9 +9,9 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,13 +37,12 @@ class ReceiveOrderTest {
     if (form.equals("with a signal handler")) {
       context.onSignal("add", Integer.class, amount::addAndGet);
     }
-    Supplier<String> receive = () -> context.receive("approve", String.class);
+    Callable<String> receive = () -> context.receive("approve", String.class);
     switch (form) {
-      case "race" ->
-          context.race(List.of(receive::get, () -> context.receive("reject", String.class)));
-      case "all" -> context.all(List.of(receive::get));
-      case "nested" -> context.all(List.of(() -> context.any(List.of(receive::get))));
-      default -> receive.get();
+      case "race" -> context.race(List.of(receive, () -> context.receive("reject", String.class)));
+      case "all" -> context.all(List.of(receive));
+      case "nested" -> context.all(List.of(() -> context.any(List.of(receive))));
+      default -> context.receive("approve", String.class);
     }
     decided.set(true);
     return amount.get();
