@@ -4,6 +4,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.simulation.check.ClusterChecks;
 import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.disk.LogImage;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.trace.Trace.TraceLine;
 import io.raftoral.simulation.world.SimRandom;
@@ -284,15 +285,16 @@ final class Recovery {
   /**
    * Whether a node is expected to vote. After a possible data loss, it must catch up first. It may
    * be waiting for an uncommitted entry, so it counts as caught up only when its commit index
-   * covers the longest log.
+   * covers the longest log. Storing a snapshot raises that index before the recovery has ended.
    */
   private boolean canVote(int node, long group) {
-    HardState state = cluster.media(node, group).hardState();
+    LogImage log = cluster.media(node, group);
+    HardState state = log.hardState();
     boolean initialMember = node <= cluster.plan().nodes();
     boolean mayHaveLostData =
         state.amnesic()
             || state.equals(HardState.EMPTY) && (initialMember || cluster.node(node).lostData);
-    return !mayHaveLostData
-        || (checks.committed(group) > 0 ? state.commit() >= lastIndex(group) : isBlank(group));
+    boolean hasCaughtUp = state.commit() >= lastIndex(group) && log.lastIndex() > log.startIndex();
+    return !mayHaveLostData || (checks.committed(group) > 0 ? hasCaughtUp : isBlank(group));
   }
 }
