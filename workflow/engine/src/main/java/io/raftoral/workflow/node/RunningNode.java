@@ -463,15 +463,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   private boolean tryTransferLeadership() {
     try {
       for (int i = 0; i < TRANSFER_ATTEMPTS && components.engine.leadership().role().leads(); i++) {
-        CompletableFuture<Status> status = new CompletableFuture<>();
-        components.group.status(status::complete);
-        Optional<Status.Peer> successor =
-            components
-                .group
-                .successors(
-                    status.get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS))
-                .stream()
-                .findFirst();
+        Optional<Status.Peer> successor = awaitSuccessor();
         if (successor.isEmpty()) {
           break;
         }
@@ -493,5 +485,24 @@ final class RunningNode implements RaftoralNode, MetricsSource {
       log.debug("Node {} stopped before it could transfer leadership", name(), e);
     }
     return !components.engine.leadership().role().leads();
+  }
+
+  /** After an election or a quorum check, no follower counts as active until it responds again. */
+  private Optional<Status.Peer> awaitSuccessor()
+      throws ExecutionException, InterruptedException, TimeoutException {
+    Deadline deadline = Deadline.after(settings.electionTimeout().dividedBy(2));
+    while (true) {
+      CompletableFuture<Status> request = new CompletableFuture<>();
+      components.group.status(request::complete);
+      Status status = request.get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS);
+      Optional<Status.Peer> successor = components.group.successors(status).stream().findFirst();
+      if (successor.isPresent()
+          || status.confState().voters().size() < 2
+          || !components.engine.leadership().role().leads()
+          || deadline.isOver()) {
+        return successor;
+      }
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+    }
   }
 }

@@ -11,6 +11,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -101,6 +102,27 @@ class GracefulShutdownTest {
                 assertThat(health.failure()).isNull();
               });
       assertThat(leader.client().start(GREETING, "after", "you").result()).isEqualTo("hello you");
+    }
+  }
+
+  /** A leader knows of no active follower directly after its election, or a quorum check. */
+  @Test
+  void aNewLeaderCanTransferLeadershipAtOnce() {
+    try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
+      cluster.others = (_, builder) -> builder.electionTimeout(Duration.ofSeconds(2));
+      cluster.startAll();
+      long term = cluster.leader().health().term();
+      for (int i = 0; i < 20; i++) {
+        await()
+            .atMost(TestCluster.MAX_WAIT)
+            .pollInterval(Duration.ofMillis(1))
+            .until(
+                () -> cluster.nodes().stream().filter(node -> node.health().leads()).findFirst(),
+                Optional::isPresent)
+            .orElseThrow()
+            .transferLeadership();
+      }
+      assertThat(cluster.leader().health().term()).isGreaterThan(term);
     }
   }
 
