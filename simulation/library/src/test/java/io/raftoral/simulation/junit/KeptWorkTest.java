@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
@@ -19,17 +20,20 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * In edition 3, work that a failed saga or a losing branch never received is undone or reported.
+ * In edition 3, work that a failed saga, a losing branch or a cancelled run never used is undone or
+ * reported.
  */
 class KeptWorkTest {
   private final Set<String> held = new HashSet<>();
@@ -235,6 +239,195 @@ class KeptWorkTest {
                 assertThat(held).containsExactly(winner);
               }
             });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aShieldedRaceEndsItsLosingChildToo(Race form) {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              context.shielded(() -> race(context, form, "undoable second", 500));
+              return step(context, "confirm", () -> {});
+            },
+            _ -> {});
+
+    assertThat(calls).containsExactly("book", "book", "release", "confirm");
+    assertThat(held).containsExactly("undoable first");
+    assertThat(warnings).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildThatCompletesAfterLosingAShieldedRaceIsReported(Race form) {
+    List<String> warnings =
+        run((context, _) -> context.shielded(() -> race(context, form, "second", 500)), _ -> {});
+
+    assertThat(held).containsExactlyInAnyOrder("undoable first", "second");
+    assertThat(warnings).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLoserDoesNotCancelTheChildOfItsShieldedCode(boolean inBranch) {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              Callable<Object> start = () -> context.startChild(leg, "car", "undoable car");
+              Callable<String> loser =
+                  () -> {
+                    context.shielded(() -> inBranch ? context.all(List.of(start)) : start.call());
+                    return sleep(context, 5_000);
+                  };
+              context.race(List.of(loser, () -> sleep(context, 500)));
+              return sleep(context, 5_000);
+            },
+            _ -> {});
+
+    assertThat(held).containsExactly("undoable car");
+    assertThat(warnings).isEmpty();
+  }
+
+  private static String sleep(WorkflowContext context, long millis) {
+    context.sleep(ofMillis(millis));
+    return "timer";
+  }
+
+  @ParameterizedTest
+  @CsvSource({"car, false", "car, true", "undoable car, false", "undoable car, true"})
+  void aChildOfAFailedAllIsUndoneOrReported(String what, boolean inSaga) {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              Supplier<String> recovers =
+                  () -> {
+                    try {
+                      context.all(
+                          List.of(
+                              () -> child(context, what),
+                              () -> sleep(context, 500) + failAfter(context, 0)));
+                    } catch (IllegalStateException _) {
+                      sleep(context, 5_000);
+                    }
+                    return "recovered";
+                  };
+              return inSaga ? context.saga(_ -> recovers.get()) : recovers.get();
+            },
+            _ -> {});
+
+    assertThat(calls).startsWith("book");
+    assertThat(held).isEqualTo(what.equals("car") ? Set.of("car") : Set.of());
+    assertThat(warnings).hasSameSizeAs(held);
+  }
+
+  /** How a transfer takes the money. */
+  enum Debit {
+    STEP,
+    CHILD,
+    STEP_IN_ALL,
+    CHILD_IN_ALL
+  }
+
+  /** What a transfer does about a cancellation. */
+  enum Protection {
+    NONE,
+    CATCH_AND_RETURN,
+    SAGA,
+    SHIELD,
+    SHIELDED_CLEANUP
+  }
+
+  private String transfer(WorkflowContext context, Debit debit, Protection protection) {
+    Supplier<String> steps =
+        () -> {
+          switch (debit) {
+            case STEP -> book(context, "debit");
+            case CHILD -> child(context, "debit");
+            case STEP_IN_ALL ->
+                context.all(List.of(() -> book(context, "debit"), () -> sleep(context, 800)));
+            case CHILD_IN_ALL ->
+                context.all(List.of(() -> child(context, "debit"), () -> sleep(context, 800)));
+          }
+          return step(context, "credit", () -> held.remove("debit"));
+        };
+    try {
+      return switch (protection) {
+        case SAGA ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(() -> release(context, "debit"));
+                  return steps.get();
+                });
+        case SHIELD -> context.shielded(steps::get);
+        case NONE, CATCH_AND_RETURN, SHIELDED_CLEANUP -> steps.get();
+      };
+    } catch (WorkflowCancelledException cancelled) {
+      if (protection == Protection.CATCH_AND_RETURN) {
+        return "cancelled";
+      }
+      if (protection == Protection.SHIELDED_CLEANUP) {
+        context.shielded(() -> release(context, "debit"));
+      }
+      throw cancelled;
+    }
+  }
+
+  static Stream<Arguments> transfers() {
+    return Stream.of(Debit.values())
+        .flatMap(debit -> Stream.of(Protection.values()).map(each -> Arguments.of(debit, each)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("transfers")
+  void workThatOutlastsTheCancellationIsUndoneOrReported(Debit debit, Protection protection) {
+    List<String> warnings =
+        run(
+            (context, _) -> transfer(context, debit, protection),
+            KeptWorkTest::cancelDuringFirstStep);
+
+    boolean isKept = protection == Protection.NONE || protection == Protection.CATCH_AND_RETURN;
+    assertThat(calls).startsWith("book");
+    assertThat(held).isEqualTo(isKept ? Set.of("debit") : Set.of());
+    assertThat(warnings).isEqualTo(isKept ? List.of(RunWarning.OUTCOME_UNKNOWN) : List.of());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aNewOwnerReportsWorkThatOutlastedTheCancellation(Debit debit) {
+    var type =
+        type(
+            (context, _) -> {
+              try {
+                return transfer(context, debit, Protection.NONE);
+              } finally {
+                context.commit();
+              }
+            });
+    for (long killMs = 400; killMs <= 600; killMs += 50) {
+      keys.clear();
+      held.clear();
+      try (VirtualCluster cluster = VirtualCluster.of(3).register(type, leg).open()) {
+        cluster.start(type, "w", "");
+        cancelDuringFirstStep(cluster);
+        cluster.advance(ofMillis(killMs));
+        cluster.killLeader();
+        cluster.advance(ofHours(1));
+
+        boolean isRecorded = calls.remove("book");
+        assertThat(!isRecorded || warnings(cluster).contains(RunWarning.OUTCOME_UNKNOWN))
+            .as("a warning after a failover at %d ms", killMs)
+            .isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aRunThatCompletesDespiteItsCancellationIsNotReported() {
+    List<String> warnings =
+        run((context, _) -> book(context, "car"), KeptWorkTest::cancelDuringFirstStep);
+
+    assertThat(held).containsExactly("car");
+    assertThat(warnings).isEmpty();
   }
 
   private String failAfter(WorkflowContext context, long seconds) {

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An update that follows a received signal does not change that signal's meaning unnoticed. */
@@ -88,6 +89,72 @@ class ReceiveOrderTest {
   void aRunWithSignalHandlersHandlesItsInboxFirstAndWarns() {
     assertThat(changeAfterApproval(3, "with a signal handler"))
         .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
+  }
+
+  /** Takes the approval only after an hour. */
+  private static Integer approveLater(WorkflowContext context, String form) {
+    AtomicInteger amount = new AtomicInteger(2_000);
+    context.<Integer, Integer>onUpdate(
+        "change",
+        Integer.class,
+        Integer.class,
+        next -> {
+          if (next < 0) {
+            throw new IllegalArgumentException("negative");
+          }
+        },
+        amount::getAndSet);
+    context.onSignal("set", Integer.class, amount::set);
+    context.sleep(Duration.ofHours(1));
+    if (form.equals("poll")) {
+      context.poll("approve", String.class).orElseThrow();
+    } else {
+      context.receive("approve", String.class);
+    }
+    return amount.get();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3, receive, approve change, true",
+    "3, receive, approve set, true",
+    "3, poll, approve change, true",
+    "3, receive, change approve, false",
+    "3, receive, approve rejected, false",
+    "3, receive, change set restart approve, false",
+    "3, receive, change set restart approve set, true",
+    "3, receive, approve change kill, true",
+    "2, receive, approve change, false"
+  })
+  void aHandlerThatOvertakesAWaitingSignalIsReported(
+      int edition, String form, String events, boolean warns) {
+    var type =
+        WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approveLater)
+            .withEdition(edition);
+    try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
+      cluster.start(type, "p", form);
+      for (String event : events.split(" ", -1)) {
+        var run = cluster.client().handle("p", Integer.class);
+        cluster.advance(Duration.ofMinutes(1));
+        switch (event) {
+          case "approve" -> run.signal("approve", "");
+          case "set" -> run.signal("set", 999_900);
+          case "change" -> run.update("change", Integer.class, 999_900);
+          case "rejected" ->
+              assertThat(catchThrowable(() -> run.update("change", Integer.class, -1)))
+                  .isInstanceOf(UpdateFailedException.class);
+          case "restart" -> cluster.client().restart("p", 4);
+          default -> cluster.killOwner("p");
+        }
+      }
+      cluster.advance(Duration.ofHours(2));
+
+      assertThat(cluster.client().handle("p", Integer.class).result())
+          .isEqualTo(events.contains("rejected") ? 2_000 : 999_900);
+      assertThat(cluster.client().warnings("p", cluster.describe("p").summary().run()))
+          .extracting(RunWarning::kind)
+          .isEqualTo(warns ? List.of(RunWarning.CODE) : List.of());
+    }
   }
 
   @ParameterizedTest

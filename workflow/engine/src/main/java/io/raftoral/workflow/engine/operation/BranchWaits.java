@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -262,12 +261,8 @@ final class BranchWaits {
       boolean overtaken = handleOvertakingMessages(branch);
       String received = signalThatResumes(branch, outcome);
       boolean bySignal = received != null;
-      if (overtaken && bySignal && branch.scope().hasHandler(true)) {
-        context.warn(
-            RunWarning.CODE,
-            "later messages were handled before receive returned the signal \""
-                + received
-                + "\", so no validator knew of it; check the result. Handle that signal in a handler, and await what it sets");
+      if (overtaken && received != null && branch.scope().hasHandler(true)) {
+        dispatcher.warnOfMessagesBeforeEnd(received);
       }
       if (mayHandleMessagesFirst(
           branch, byCondition || outcome instanceof Outcome.Received, bySignal)) {

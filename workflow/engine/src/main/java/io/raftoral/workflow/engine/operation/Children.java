@@ -12,6 +12,8 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchCancellation;
 import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -144,7 +146,7 @@ final class Children {
     if (context.has(EditionFeature.LOSERS_CANCEL_CHILDREN)
         && !context.branch().path().equals(BranchPath.MAIN)
         && outcome instanceof Outcome.ChildStarted started
-        && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
+        && isEndedByJoin(started.start())) {
       openOf(context.branch().path()).add(id);
     }
     if (outcome instanceof Outcome.ChildStarted started && isEndedBySaga(started.start())) {
@@ -176,6 +178,47 @@ final class Children {
                 && context.branch().cancellation().isShielded());
   }
 
+  /** A shield around a join does not protect its branches from each other. */
+  private boolean isEndedByJoin(ChildStart recorded) {
+    BranchCancellation cancellation = context.branch().cancellation();
+    return recorded.onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END
+        || context.has(EditionFeature.RACES_END_CHILDREN)
+            && recorded.onParentClose() == ChildPolicy.REQUEST_CANCEL
+            && cancellation.isShielded()
+            && !cancellation.hasOwnShield();
+  }
+
+  /**
+   * Called at the run's end. Warns if a child has completed despite its cancellation, and neither
+   * the code nor a saga has received its result.
+   */
+  void warnOfKeptWork() {
+    StateReader reader = context.services().reader();
+    boolean wereAllCancelled = context.wasCancelled();
+    unawaited.entrySet().stream()
+        .filter(child -> wereAllCancelled || child.getValue() == Unawaited.CANCELLED)
+        .map(Map.Entry::getKey)
+        .sorted()
+        .filter(id -> hasCompletedDespiteCancel(reader, id))
+        .findFirst()
+        .ifPresent(
+            id ->
+                context.warn(
+                    RunWarning.OUTCOME_UNKNOWN,
+                    "child \""
+                        + id
+                        + "\" completed although it was cancelled, and the code never received its result;"
+                        + " check whether its work must be undone. Give the child a saga, or start it in one"));
+  }
+
+  private boolean hasCompletedDespiteCancel(StateReader reader, String id) {
+    RunInfo child = reader.lineages().child(context.info(), id);
+    RunHead head = child == null ? null : reader.headOrNull(child.slot(), child.run());
+    return head != null
+        && head.status() == RunStatus.COMPLETED
+        && head.requests().cancelReason() != null;
+  }
+
   /** Warns if the run's end cancels a child of its cleanup, such as a refund. */
   void warnOfUnfinishedCleanup() {
     StateReader reader = context.services().reader();
@@ -197,11 +240,17 @@ final class Children {
     return openByBranch.computeIfAbsent(branch, _ -> new LinkedHashSet<>());
   }
 
-  /** Passes the open children of the current branch, which is ending, to its parent. */
-  void passOpenTo(BranchPath parent) {
+  /**
+   * Passes the open children of the current branch, which is ending, to its parent. A parent that
+   * has shielded the fork does not cancel them.
+   */
+  void passOpenTo(Branch parent) {
     Set<String> open = openByBranch.remove(context.branch().path());
-    if (open != null && !parent.equals(BranchPath.MAIN)) {
-      openOf(parent).addAll(open);
+    if (open != null
+        && !parent.path().equals(BranchPath.MAIN)
+        && !(context.has(EditionFeature.RACES_END_CHILDREN)
+            && parent.cancellation().hasOwnShield())) {
+      openOf(parent.path()).addAll(open);
     }
   }
 

@@ -203,7 +203,7 @@ final class CooperativeFork<T extends @Nullable Object> {
         parent.sagas().unsettledSteps().markOutlastedCancel();
       }
     }
-    context.children().passOpenTo(parent.path());
+    context.children().passOpenTo(parent);
     if (thrown == null && branch.sagas().hasKeptSaga) {
       accountForKeptSaga();
     }

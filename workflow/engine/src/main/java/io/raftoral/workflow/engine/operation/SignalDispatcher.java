@@ -6,6 +6,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
+import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
@@ -41,6 +42,11 @@ final class SignalDispatcher {
   private static final Logger LOG = QueuedLog.of(SignalDispatcher.class);
 
   private final RunContext context;
+
+  /** In edition 3, the latest message that a handler has accepted; or null. */
+  private volatile @Nullable Handled newestHandled;
+
+  private record Handled(long sequence, String name) {}
 
   SignalDispatcher(RunContext context) {
     this.context = context;
@@ -110,10 +116,14 @@ final class SignalDispatcher {
       }
       return;
     }
-    context.scheduler().startHandler(entry.name(), () -> runHandler(entry));
+    // A restarted run numbers its messages from the start again.
+    boolean tracksOrder =
+        context.has(EditionFeature.RECEIVE_BEFORE_UPDATES)
+            && !context.branch().journal().isLastCopied();
+    context.scheduler().startHandler(entry.name(), () -> runHandler(entry, tracksOrder));
   }
 
-  private void runHandler(InboxEntry entry) {
+  private void runHandler(InboxEntry entry, boolean tracksOrder) {
     BranchScope scope = context.branch().scope();
     BranchScope.Handler handler = scope.handler(entry.name());
     if (handler == null) {
@@ -146,6 +156,9 @@ final class SignalDispatcher {
         }
       } else {
         context.handlers().warnIfLate(entry);
+        if (tracksOrder) {
+          newestHandled = new Handled(entry.sequence(), entry.name());
+        }
         Object handlerResult = handler.code().apply(argument);
         if (!scope.cancellation().hasObservedCancel()) {
           context.incarnation.handlerGate().onHandlerFinished(entry.name());
@@ -389,11 +402,36 @@ final class SignalDispatcher {
     if (!received.decodeError().isEmpty()) {
       return Optional.empty();
     }
+    warnIfOvertaken(received.entry());
     try {
       return Optional.of(new Value(deliver(received.entry(), type)));
     } catch (PayloadException malformed) {
       // Already reported when the signal was taken from the inbox.
       return Optional.empty();
+    }
+  }
+
+  /** Reports the messages that a run's end has handled before this signal was returned. */
+  void warnOfMessagesBeforeEnd(String signal) {
+    newestHandled = null;
+    context.warn(
+        RunWarning.CODE,
+        "later messages were handled before receive returned the signal \""
+            + signal
+            + "\", so no validator knew of it; check the result. Handle that signal in a handler, and await what it sets");
+  }
+
+  /** The handler of a later message may have changed what the signal refers to. */
+  private void warnIfOvertaken(InboxEntry signal) {
+    Handled handled = newestHandled;
+    if (handled != null && handled.sequence() > signal.sequence()) {
+      context.warn(
+          RunWarning.CODE,
+          "the later message \""
+              + handled.name()
+              + "\" was handled while the signal \""
+              + signal.name()
+              + "\" waited for receive or poll; check the result. To keep their order, handle that signal in a handler, and await what it sets");
     }
   }
 

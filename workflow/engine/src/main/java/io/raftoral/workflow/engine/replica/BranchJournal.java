@@ -64,6 +64,8 @@ public final class BranchJournal {
   /** The notes of the entry that this branch replayed or produced last. */
   private EntryNotes lastNotes = EntryNotes.getDefaultInstance();
 
+  private boolean isLastCopied;
+
   /** The event that the thread waits for at the end of the journal, or null. Read by any thread. */
   private volatile Branch.@Nullable AwaitedEvent awaitedEvent;
 
@@ -429,7 +431,8 @@ public final class BranchJournal {
     count(entry.outcome(), entry.sizeBytes());
     // An intent that a restart has copied belongs to the source run, whose effect had a different
     // idempotency key.
-    hasIntentEntry &= entry.author().incarnation() != 0;
+    isLastCopied = entry.author().incarnation() == 0;
+    hasIntentEntry &= !isLastCopied;
     if (branch.turn() != null && reader.peek() == null) {
       wakeAllIfLive();
     }
@@ -545,6 +548,7 @@ public final class BranchJournal {
   private void produce(
       Outcome outcome, long keyPosition, @Nullable Supplier<@Nullable EndGuard> endGuard) {
     lastNotes = takeNotes();
+    isLastCopied = false;
     long next = position() + 1;
     BranchTurn turn = branch.turn();
     Outcome.EntryTag tag =
@@ -614,6 +618,11 @@ public final class BranchJournal {
 
   public EntryNotes lastNotes() {
     return lastNotes;
+  }
+
+  /** Whether a restart has copied this branch's last entry from another run. */
+  public boolean isLastCopied() {
+    return isLastCopied;
   }
 
   /** Has this journal's turns sent as a whole; see {@link JournalWriter}. */

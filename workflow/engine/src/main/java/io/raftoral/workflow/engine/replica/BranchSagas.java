@@ -83,7 +83,15 @@ public final class BranchSagas {
       // This cleanup may be meant to undo a step that was interrupted or has timed out.
       unsettledSteps().warnAboutEffects(branch.incarnation()::warn);
     }
+    onCleanup();
     return runWithShield(code);
+  }
+
+  /** After the run's cancellation, any cleanup may undo steps outside sagas too. */
+  private void onCleanup() {
+    if (branch.cancellation().hasObservedCancel() && branch.incarnation().wasCutShort()) {
+      branch.incarnation().unsettledSteps().markCleanup();
+    }
   }
 
   /** Like {@link #runShielded}, for the engine's own waits, which undo no step. */
@@ -139,6 +147,9 @@ public final class BranchSagas {
         suspendIfListed(failed);
       }
       boolean hasCompensations = !compensations.isEmpty();
+      if (hasCompensations) {
+        onCleanup();
+      }
       if (!hasCompensations && own.children().isEmpty()
           || !host.info().has(EditionFeature.SAGAS_END_CHILDREN)) {
         warnAboutUnsettled(own, hasCompensations);

@@ -43,6 +43,8 @@ public final class UnsettledSteps {
 
   private volatile boolean endsWithCompensation;
 
+  private volatile boolean hasCleanup;
+
   /** Adds a side effect whose attempt was cut short by a cancellation. */
   public void addInterrupted(String step, boolean finishesOnCancel) {
     cancelledSteps.add(step);
@@ -159,6 +161,15 @@ public final class UnsettledSteps {
 
   public boolean hasOutlastedCancel() {
     return outlastedCancel;
+  }
+
+  void markCleanup() {
+    hasCleanup = true;
+  }
+
+  /** For the main code's steps: whether cleanup has followed the run's cancellation. */
+  public boolean hasCleanup() {
+    return hasCleanup;
   }
 
   /** Passes on what has not been reported to the enclosing saga. */
