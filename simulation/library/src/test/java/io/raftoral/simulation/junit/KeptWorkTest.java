@@ -6,6 +6,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
@@ -40,16 +41,21 @@ class KeptWorkTest {
   private final Set<String> keys = new HashSet<>();
   private final List<String> calls = new ArrayList<>();
 
-  /** Takes a second to book, in a saga if the name starts with "undoable". */
+  /** Takes a second to book, in a saga if the name starts with "undoable" or "returning". */
   private final WorkflowType<String, String> leg =
-      WorkflowType.<String, String>of(
-              "leg",
-              1,
-              String.class,
-              String.class,
-              (context, what) ->
-                  what.startsWith("undoable") ? bookInSaga(context, what) : book(context, what))
+      WorkflowType.<String, String>of("leg", 1, String.class, String.class, this::leg)
           .withEdition(3);
+
+  private String leg(WorkflowContext context, String what) {
+    if (!what.startsWith("returning")) {
+      return what.startsWith("undoable") ? bookInSaga(context, what) : book(context, what);
+    }
+    try {
+      return bookInSaga(context, what);
+    } catch (WorkflowCancelledException _) {
+      return "cancelled";
+    }
+  }
 
   private String step(WorkflowContext context, String name, Runnable call) {
     return context
@@ -394,16 +400,8 @@ class KeptWorkTest {
   @ParameterizedTest
   @EnumSource
   void aNewOwnerReportsWorkThatOutlastedTheCancellation(Debit debit) {
-    var type =
-        type(
-            (context, _) -> {
-              try {
-                return transfer(context, debit, Protection.NONE);
-              } finally {
-                context.commit();
-              }
-            });
-    for (long killMs = 400; killMs <= 600; killMs += 50) {
+    var type = type((context, _) -> transfer(context, debit, Protection.NONE));
+    for (long killMs = 100; killMs <= 700; killMs += 100) {
       keys.clear();
       held.clear();
       try (VirtualCluster cluster = VirtualCluster.of(3).register(type, leg).open()) {
@@ -413,12 +411,120 @@ class KeptWorkTest {
         cluster.killLeader();
         cluster.advance(ofHours(1));
 
-        boolean isRecorded = calls.remove("book");
-        assertThat(!isRecorded || warnings(cluster).contains(RunWarning.OUTCOME_UNKNOWN))
-            .as("a warning after a failover at %d ms", killMs)
-            .isTrue();
+        assertThat(warnings(cluster))
+            .as("warnings after a failover at %d ms, with %s", killMs, held)
+            .contains(RunWarning.OUTCOME_UNKNOWN);
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cancelled, car", "failed, car", "cancelled, undoable car", "failed, undoable car"})
+  void aChildThatOutlastsItsParentIsUndoneOrReported(String parent, String what) {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              context.startChild(leg, what, what);
+              return sleep(context, 700) + failAfter(context, 0);
+            },
+            parent.equals("cancelled") ? KeptWorkTest::cancelDuringFirstStep : _ -> {});
+
+    assertThat(held).isEqualTo(what.equals("car") ? Set.of("car") : Set.of());
+    assertThat(warnings).hasSameSizeAs(held);
+  }
+
+  @Test
+  void anInheritedChildThatOutlastsTheCancellationIsReported() {
+    List<String> warnings =
+        run(
+            (context, input) -> {
+              if (!input.isEmpty()) {
+                return context.child("car", String.class).result();
+              }
+              context.startChild(leg, "car", "car");
+              return context.continueAsNew("next", ContinueOptions.DEFAULT.withChildren());
+            },
+            KeptWorkTest::cancelDuringFirstStep);
+
+    assertThat(held).containsExactly("car");
+    assertThat(warnings).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"run", "race", "call"})
+  void aChildThatUndoesItsWorkAndReturnsIsNotReported(String cancelledBy) {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              Callable<String> books = () -> child(context, "returning car");
+              if (cancelledBy.equals("call")) {
+                var child = context.startChild(leg, "car", "returning car");
+                sleep(context, 500);
+                child.cancel("sold out");
+                return sleep(context, 5_000);
+              }
+              return cancelledBy.equals("race")
+                  ? context.race(List.of(books, () -> sleep(context, 500)))
+                  : books.call();
+            },
+            cancelledBy.equals("run") ? KeptWorkTest::cancelDuringFirstStep : _ -> {});
+
+    assertThat(calls).containsExactly("book", "release");
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void aLaterCancellationDoesNotReportTheStepOfAFailedAll() {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              try {
+                context.all(
+                    List.of(
+                        () -> book(context, "car"),
+                        () -> sleep(context, 500) + failAfter(context, 0)));
+              } catch (IllegalStateException _) {
+                release(context, "car");
+              }
+              return sleep(context, 60_000);
+            },
+            cluster -> {
+              cluster.advance(ofSeconds(30));
+              cluster.client().cancel("w", "changed my mind");
+            });
+
+    assertThat(calls).containsExactly("book", "release");
+    assertThat(warnings).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void cleanupThatCancelsItsOwnChildIsReported(boolean inSaga) {
+    List<String> warnings =
+        run(
+            (context, _) -> {
+              Runnable cleanup =
+                  () ->
+                      context.race(
+                          List.of(
+                              () -> child(context, "undoable refund"), () -> sleep(context, 500)));
+              if (inSaga) {
+                return context.saga(
+                    saga -> {
+                      saga.compensateWith(cleanup::run);
+                      return sleep(context, 60_000);
+                    });
+              }
+              try {
+                return sleep(context, 60_000);
+              } finally {
+                context.shielded(cleanup::run);
+              }
+            },
+            KeptWorkTest::cancelDuringFirstStep);
+
+    assertThat(held).isEmpty();
+    assertThat(warnings).containsExactly(RunWarning.COMPENSATION_INCOMPLETE);
   }
 
   @Test

@@ -158,6 +158,40 @@ class ReceiveOrderTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"approve set, true", "set approve, false"})
+  void aSignalThatIsOvertakenBeforeAContinuationIsReported(String signals, boolean warns) {
+    var type =
+        WorkflowType.<Integer, Integer>of(
+                "purchase",
+                1,
+                Integer.class,
+                Integer.class,
+                (context, approved) -> {
+                  if (approved > 0) {
+                    return context.receive("approve", Integer.class) + approved;
+                  }
+                  AtomicInteger amount = new AtomicInteger(2_000);
+                  context.onSignal("set", Integer.class, amount::set);
+                  context.sleep(Duration.ofHours(1));
+                  return context.continueAsNew(amount.get());
+                })
+            .withEdition(3);
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      var run = cluster.start(type, "p", 0);
+      long first = cluster.describe("p").summary().run();
+      for (String signal : signals.split(" ", -1)) {
+        run.signal(signal, 7);
+      }
+      cluster.advance(Duration.ofHours(2));
+
+      assertThat(run.result()).isEqualTo(14);
+      assertThat(cluster.client().warnings("p", first))
+          .extracting(RunWarning::kind)
+          .isEqualTo(warns ? List.of(RunWarning.CODE) : List.of());
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"guarded", "race"})
   void editionTwoHandlesTheUpdateFirstAndWarns(String form) {
     assertThat(changeAfterApproval(2, form))

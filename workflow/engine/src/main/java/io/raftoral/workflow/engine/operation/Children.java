@@ -189,34 +189,18 @@ final class Children {
   }
 
   /**
-   * Called at the run's end. Warns if a child has completed despite its cancellation, and neither
-   * the code nor a saga has received its result.
+   * Returns a child that has completed despite its cancellation, and whose result neither the code
+   * nor a saga has received; or null. Called at the run's end.
    */
-  void warnOfKeptWork() {
-    StateReader reader = context.services().reader();
+  @Nullable String findCompletedDespiteCancel() {
     boolean wereAllCancelled = context.wasCancelled();
-    unawaited.entrySet().stream()
+    return unawaited.entrySet().stream()
         .filter(child -> wereAllCancelled || child.getValue() == Unawaited.CANCELLED)
         .map(Map.Entry::getKey)
         .sorted()
-        .filter(id -> hasCompletedDespiteCancel(reader, id))
+        .filter(id -> KeptWork.endOfChild(context, id) == KeptWork.ChildEnd.IGNORED_CANCEL)
         .findFirst()
-        .ifPresent(
-            id ->
-                context.warn(
-                    RunWarning.OUTCOME_UNKNOWN,
-                    "child \""
-                        + id
-                        + "\" completed although it was cancelled, and the code never received its result;"
-                        + " check whether its work must be undone. Give the child a saga, or start it in one"));
-  }
-
-  private boolean hasCompletedDespiteCancel(StateReader reader, String id) {
-    RunInfo child = reader.lineages().child(context.info(), id);
-    RunHead head = child == null ? null : reader.headOrNull(child.slot(), child.run());
-    return head != null
-        && head.status() == RunStatus.COMPLETED
-        && head.requests().cancelReason() != null;
+        .orElse(null);
   }
 
   /** Warns if the run's end cancels a child of its cleanup, such as a refund. */
@@ -265,7 +249,21 @@ final class Children {
       if (!context.has(EditionFeature.RACES_END_CHILDREN)
           || unawaited.getOrDefault(id, Unawaited.CANCELLED) != Unawaited.CANCELLED) {
         tryCancel(id, "the branch that started this child was cancelled");
+        warnIfInCleanup(id);
       }
+    }
+  }
+
+  private void warnIfInCleanup(String id) {
+    BranchSagas sagas = context.branch().sagas();
+    if (context.has(EditionFeature.RACES_END_CHILDREN)
+        && context.branch().cancellation().isShielded()
+        && (sagas.isPartOfCompensation() || context.incarnation.wasCutShort())) {
+      context.warn(
+          RunWarning.COMPENSATION_INCOMPLETE,
+          "cleanup cancelled its child \""
+              + id
+              + "\", because another branch ended first; check whether that child's work is still needed");
     }
   }
 
@@ -310,7 +308,7 @@ final class Children {
   /**
    * Cancels those of these children that may be open, and waits until they have ended.
    *
-   * @return the children that completed nevertheless
+   * @return the children that completed nevertheless; only for warnings
    */
   List<String> end(Collection<String> ids) {
     List<String> open =
@@ -333,7 +331,9 @@ final class Children {
         open.forEach(unawaited::remove);
         break;
       }
-      if (isCancelled && ended.result() instanceof Result.Value) {
+      if (isCancelled
+          && ended.result() instanceof Result.Value
+          && KeptWork.endOfChild(context, id) != KeptWork.ChildEnd.HANDLED_CANCEL) {
         completed.add(id);
       }
     }

@@ -251,7 +251,13 @@ final class CooperativeFork<T extends @Nullable Object> {
 
   private void accountForLateStep(String step) {
     if (join == Outcome.Join.ALL || decidedBy == ForkJoin.NO_DECIDING_BRANCH) {
-      parent.sagas().lateStep = step;
+      // Code that receives the failure of an all has to expect the steps of the other branches.
+      if (join != Outcome.Join.ALL
+          || failure == null
+          || failure instanceof WorkflowCancelledException
+          || parent.cancellation().isOwnCancelPending()) {
+        parent.sagas().lateStep = step;
+      }
     } else {
       context.warn(
           RunWarning.OUTCOME_UNKNOWN,

@@ -5,7 +5,6 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCancelledException;
@@ -16,7 +15,6 @@ import io.raftoral.workflow.bytecode.CodeRelease;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Ending;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -205,7 +203,10 @@ public final class RunCode implements RunProgram {
       }
       if (!end.transfersChildren()) {
         context.children().warnOfUnfinishedCleanup();
-        warnOfKeptWork(context);
+        KeptWork.report(context, completes);
+      }
+      if (continues) {
+        context.signals().warnIfPassingOnOvertaken();
       }
       Outcome.Ended storedEnd =
           logAndConvertEnd(
@@ -242,24 +243,6 @@ public final class RunCode implements RunProgram {
                   end.transfersChildren(),
                   counts,
                   reencrypted));
-    }
-  }
-
-  /** Reports work that has outlasted a cancellation, unless cleanup may have undone it. */
-  private static void warnOfKeptWork(RunContext context) {
-    BranchSagas sagas = context.branch().sagas();
-    if (!context.warnsOfUnaccountedSteps() || sagas.unsettledSteps().hasCleanup()) {
-      return;
-    }
-    context.children().warnOfKeptWork();
-    String step = sagas.lateStep;
-    if (step != null && context.wasCancelled()) {
-      context.warn(
-          RunWarning.OUTCOME_UNKNOWN,
-          "step "
-              + step
-              + " succeeded after a cancellation that stopped the code, and no saga undoes it; check whether it must be undone."
-              + " Put it in a saga or in Workflow.shielded, or set finishOnCancel = false if it changes nothing");
     }
   }
 

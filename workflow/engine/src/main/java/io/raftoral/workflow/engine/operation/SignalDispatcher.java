@@ -19,6 +19,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.ValueReference;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
@@ -419,6 +420,18 @@ final class SignalDispatcher {
         "later messages were handled before receive returned the signal \""
             + signal
             + "\", so no validator knew of it; check the result. Handle that signal in a handler, and await what it sets");
+  }
+
+  /** Called at a continuation, because the next run cannot tell what this one has handled. */
+  void warnIfPassingOnOvertaken() {
+    InboxEntry signal =
+        newestHandled == null
+            ? null
+            : context.firstUnclaimedInStore(
+                waiting -> !waiting.update() && !CompletionToken.isResponse(waiting.name()));
+    if (signal != null) {
+      warnIfOvertaken(signal);
+    }
   }
 
   /** The handler of a later message may have changed what the signal refers to. */

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * them. Replay rebuilds it. Thread-safe, because the saga's branches share it.
  */
 public final class UnsettledSteps {
+  private static final String INTERRUPTIBLE_REMEDY =
+      ". Set finishOnCancel to let its attempts finish";
+
   private final NavigableSet<String> warnings = new ConcurrentSkipListSet<>();
   private final NavigableSet<String> children = new ConcurrentSkipListSet<>();
 
@@ -54,7 +57,7 @@ public final class UnsettledSteps {
             finishesOnCancel
                 ? "was cancelled before its outcome was recorded"
                 : "was interrupted by a cancellation",
-            finishesOnCancel ? "" : ". Set finishOnCancel to let its attempts finish"));
+            finishesOnCancel ? "" : INTERRUPTIBLE_REMEDY));
   }
 
   /** Adds a side effect that has not succeeded, although one of its requests may have arrived. */
@@ -186,6 +189,12 @@ public final class UnsettledSteps {
     for (String each = warnings.pollFirst(); each != null; each = warnings.pollFirst()) {
       warn.accept(RunWarning.OUTCOME_UNKNOWN, each);
     }
+  }
+
+  /** Like {@link #warnAboutEffects}, without the steps that the code allows to be interrupted. */
+  public void warnAboutLostOutcomes(BiConsumer<String, String> warn) {
+    warnings.removeIf(each -> each.endsWith(INTERRUPTIBLE_REMEDY));
+    warnAboutEffects(warn);
   }
 
   /** Whether a side effect, or a step of a child, may still take effect. */
