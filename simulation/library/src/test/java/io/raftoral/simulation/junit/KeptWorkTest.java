@@ -51,7 +51,16 @@ class KeptWorkTest {
       return what.startsWith("undoable") ? bookInSaga(context, what) : book(context, what);
     }
     try {
-      return bookInSaga(context, what);
+      if (what.endsWith("kept")) {
+        return book(context, what) + sleep(context, 60_000);
+      }
+      return context.saga(
+          saga -> {
+            saga.compensateWith(() -> release(context, what));
+            return context
+                .<String>all(List.of(() -> book(context, what), () -> sleep(context, 800)))
+                .getFirst();
+          });
     } catch (WorkflowCancelledException _) {
       return "cancelled";
     }
@@ -468,6 +477,33 @@ class KeptWorkTest {
                   : books.call();
             },
             cancelledBy.equals("run") ? KeptWorkTest::cancelDuringFirstStep : _ -> {});
+
+    assertThat(calls).containsExactly("book", "release");
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void aLosingChildThatCatchesItsCancellationAndKeepsItsWorkIsReported() {
+    List<String> warnings =
+        run(
+            (context, _) ->
+                context.race(
+                    List.of(() -> child(context, "returning, kept"), () -> sleep(context, 5_000))),
+            _ -> {});
+
+    assertThat(held).containsExactly("returning, kept");
+    assertThat(warnings).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+  }
+
+  @Test
+  void aChildIsNotReportedIfTheSagaOfAContinuedParentUndoesIt() {
+    List<String> warnings =
+        run(
+            (context, input) ->
+                input.isEmpty()
+                    ? context.continueAsNew("next", ContinueOptions.DEFAULT.withChildren())
+                    : transfer(context, Debit.CHILD, Protection.SAGA),
+            KeptWorkTest::cancelDuringFirstStep);
 
     assertThat(calls).containsExactly("book", "release");
     assertThat(warnings).isEmpty();

@@ -205,11 +205,8 @@ final class Children {
 
   /** Warns if the run's end cancels a child of its cleanup, such as a refund. */
   void warnOfUnfinishedCleanup() {
-    StateReader reader = context.services().reader();
     for (String id : openInCleanup) {
-      // The child's start may still be in flight.
-      RunInfo child = reader.info(id);
-      if (child == null || reader.isOpen(id, child.run())) {
+      if (isOpen(id)) {
         context.warn(
             RunWarning.CHILD_CANCELLED,
             "the end of this run cancelled the open child \""
@@ -254,11 +251,19 @@ final class Children {
     }
   }
 
+  /** A child whose start is still in flight is open too. */
+  private boolean isOpen(String id) {
+    StateReader reader = context.services().reader();
+    RunInfo child = reader.info(id);
+    return child == null || reader.isOpen(id, child.run());
+  }
+
   private void warnIfInCleanup(String id) {
     BranchSagas sagas = context.branch().sagas();
     if (context.has(EditionFeature.RACES_END_CHILDREN)
         && context.branch().cancellation().isShielded()
-        && (sagas.isPartOfCompensation() || context.incarnation.wasCutShort())) {
+        && (sagas.isPartOfCompensation() || context.incarnation.wasCutShort())
+        && isOpen(id)) {
       context.warn(
           RunWarning.COMPENSATION_INCOMPLETE,
           "cleanup cancelled its child \""
@@ -333,7 +338,8 @@ final class Children {
       }
       if (isCancelled
           && ended.result() instanceof Result.Value
-          && KeptWork.endOfChild(context, id) != KeptWork.ChildEnd.HANDLED_CANCEL) {
+          && (!completed.isEmpty()
+              || KeptWork.endOfChild(context, id) != KeptWork.ChildEnd.CLEANED_UP)) {
         completed.add(id);
       }
     }

@@ -3,10 +3,12 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.replica.BranchSagas;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import java.util.List;
 
 /**
  * Reports the steps and children outside any saga that outlast a cancellation. Its answers depend
@@ -20,8 +22,11 @@ final class KeptWork {
     /** The child completed, and its code never received the cancellation. */
     IGNORED_CANCEL,
 
-    /** The child caught the cancellation and returned, so it reports its own steps. */
-    HANDLED_CANCEL,
+    /** The child caught the cancellation, and returned without a further step. */
+    CAUGHT_CANCEL,
+
+    /** The child caught the cancellation, and returned after its cleanup. */
+    CLEANED_UP,
 
     OTHER
   }
@@ -59,15 +64,22 @@ final class KeptWork {
     }
   }
 
-  /** An open parent reports its child itself, unless it receives the result or compensates. */
+  /** An open parent reports the children that it has started, unless it compensates. */
   private static boolean hasOutlastedParent(RunContext context) {
     RunInfo.Origin origin = context.info().origin();
-    if (!origin.onParentClose().isCancelledWithParent()
+    if (!(origin.onParentClose().isCancelledWithParent()
+            || origin.onParentClose() == ChildPolicy.REQUEST_CANCEL)
         || context.incarnation.host().requests().cancelReason() == null) {
       return false;
     }
-    RunHead parent = context.services().reader().headOrNull(origin.parentSlot(), origin.parent());
-    return parent == null || parent.status().ended();
+    StateReader reader = context.services().reader();
+    RunInfo parent = reader.lineages().currentParent(context.info());
+    RunHead head = parent == null ? null : reader.headOrNull(parent.slot(), parent.run());
+    if (parent == null || head == null || head.status().ended()) {
+      return true;
+    }
+    boolean isInherited = context.info().run() < parent.run();
+    return isInherited && head.requests().cancelReason() != null;
   }
 
   static ChildEnd endOfChild(RunContext context, String id) {
@@ -79,9 +91,18 @@ final class KeptWork {
       return ChildEnd.OTHER;
     }
     Outcome cancelled = new Outcome.Cancelled(reason);
-    return reader.newestEntries(child, head.main().next(), MAX_CLEANUP_ENTRIES).stream()
-            .anyMatch(entry -> cancelled.equals(entry.outcome()))
-        ? ChildEnd.HANDLED_CANCEL
-        : ChildEnd.IGNORED_CANCEL;
+    List<Outcome> sinceCancel =
+        reader.newestEntries(child, head.main().next(), MAX_CLEANUP_ENTRIES).stream()
+            .map(Outcome.JournalEntry::outcome)
+            .dropWhile(outcome -> !cancelled.equals(outcome))
+            .toList();
+    if (sinceCancel.isEmpty()) {
+      return ChildEnd.IGNORED_CANCEL;
+    }
+    return sinceCancel.stream()
+            .anyMatch(
+                each -> each instanceof Outcome.EffectDone || each instanceof Outcome.ChildEnded)
+        ? ChildEnd.CLEANED_UP
+        : ChildEnd.CAUGHT_CANCEL;
   }
 }

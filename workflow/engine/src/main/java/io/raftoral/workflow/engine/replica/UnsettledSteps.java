@@ -17,9 +17,6 @@ import org.jspecify.annotations.Nullable;
  * them. Replay rebuilds it. Thread-safe, because the saga's branches share it.
  */
 public final class UnsettledSteps {
-  private static final String INTERRUPTIBLE_REMEDY =
-      ". Set finishOnCancel to let its attempts finish";
-
   private final NavigableSet<String> warnings = new ConcurrentSkipListSet<>();
   private final NavigableSet<String> children = new ConcurrentSkipListSet<>();
 
@@ -51,13 +48,16 @@ public final class UnsettledSteps {
   /** Adds a side effect whose attempt was cut short by a cancellation. */
   public void addInterrupted(String step, boolean finishesOnCancel) {
     cancelledSteps.add(step);
-    warnings.add(
-        describe(
-            step,
-            finishesOnCancel
-                ? "was cancelled before its outcome was recorded"
-                : "was interrupted by a cancellation",
-            finishesOnCancel ? "" : INTERRUPTIBLE_REMEDY));
+    warnings.add(describeInterrupted(step, finishesOnCancel));
+  }
+
+  private static String describeInterrupted(String step, boolean finishesOnCancel) {
+    return describe(
+        step,
+        finishesOnCancel
+            ? "was cancelled before its outcome was recorded"
+            : "was interrupted by a cancellation",
+        finishesOnCancel ? "" : ". Set finishOnCancel to let its attempts finish");
   }
 
   /** Adds a side effect that has not succeeded, although one of its requests may have arrived. */
@@ -191,10 +191,15 @@ public final class UnsettledSteps {
     }
   }
 
-  /** Like {@link #warnAboutEffects}, without the steps that the code allows to be interrupted. */
+  /** Reports the cancelled steps without an outcome, unless the code lets them be interrupted. */
   public void warnAboutLostOutcomes(BiConsumer<String, String> warn) {
-    warnings.removeIf(each -> each.endsWith(INTERRUPTIBLE_REMEDY));
-    warnAboutEffects(warn);
+    for (String step : cancelledSteps) {
+      for (String warning : List.of(describeInterrupted(step, true), describeFailed(step))) {
+        if (warnings.remove(warning)) {
+          warn.accept(RunWarning.OUTCOME_UNKNOWN, warning);
+        }
+      }
+    }
   }
 
   /** Whether a side effect, or a step of a child, may still take effect. */
