@@ -107,7 +107,7 @@ class ReceiveOrderTest {
     context.onSignal("set", Integer.class, amount::set);
     context.sleep(Duration.ofHours(1));
     if (form.equals("poll")) {
-      context.poll("approve", String.class).orElseThrow();
+      var _ = context.poll("approve", String.class).orElseThrow();
     } else {
       context.receive("approve", String.class);
     }

@@ -213,7 +213,12 @@ class SagaChildrenTest {
       runTrip(cluster, type, Form.ALL);
 
       assertThat(calls).containsExactly("release", "book hotel");
-      assertThat(warnings(cluster)).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+      // The child has edition 3, and reports that its step has outlasted the parent.
+      for (String id : List.of("w", "hotel")) {
+        assertThat(cluster.client().warnings(id, cluster.describe(id).summary().run()))
+            .extracting(RunWarning::kind)
+            .containsExactly(RunWarning.OUTCOME_UNKNOWN);
+      }
     }
   }
 
