@@ -9,6 +9,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the steps and children outside any saga that outlast a cancellation. Its answers depend
@@ -33,13 +34,17 @@ final class KeptWork {
 
   private KeptWork() {}
 
-  /** Called on the main branch, before the run's end is recorded. */
-  static void report(RunContext context, boolean completes) {
+  /**
+   * Called on the main branch, before the run's end is recorded.
+   *
+   * @param child a child that has completed despite its cancellation, or null
+   */
+  static void report(RunEnvironment context, @Nullable String child, boolean completes) {
     BranchSagas sagas = context.branch().sagas();
-    if (!context.warnsOfUnaccountedSteps() || sagas.unsettledSteps().hasCleanup()) {
+    if (sagas.unsettledSteps().hasCleanup()) {
       return;
     }
-    String child = context.children().findCompletedDespiteCancel();
+    boolean wasCancelled = context.branch().cancellation().wasCancelled();
     if (child != null) {
       context.warn(
           RunWarning.OUTCOME_UNKNOWN,
@@ -48,24 +53,24 @@ final class KeptWork {
               + "\" completed although it was cancelled, and the code never received its result;"
               + " check whether its work must be undone. Give the child a saga, or start it in one");
     }
-    if (context.wasCancelled()) {
+    if (wasCancelled) {
       sagas.unsettledSteps().warnAboutLostOutcomes(context::warn);
     }
     String step = sagas.lateStep;
-    if (step != null && (context.wasCancelled() || completes && hasOutlastedParent(context))) {
+    if (step != null && (wasCancelled || completes && hasOutlastedParent(context))) {
       context.warn(
           RunWarning.OUTCOME_UNKNOWN,
           "step "
               + step
               + " succeeded after a cancellation that stopped "
-              + (context.wasCancelled() ? "the code" : "the parent")
+              + (wasCancelled ? "the code" : "the parent")
               + ", and no saga undoes it; check whether it must be undone."
               + " Put it in a saga, or set finishOnCancel = false if it changes nothing");
     }
   }
 
   /** An open parent reports the children that it has started, unless it compensates. */
-  private static boolean hasOutlastedParent(RunContext context) {
+  private static boolean hasOutlastedParent(RunEnvironment context) {
     RunInfo.Origin origin = context.info().origin();
     if (!(origin.onParentClose().isCancelledWithParent()
             || origin.onParentClose() == ChildPolicy.REQUEST_CANCEL)
@@ -82,7 +87,7 @@ final class KeptWork {
     return isInherited && head.requests().cancelReason() != null;
   }
 
-  static ChildEnd endOfChild(RunContext context, String id) {
+  static ChildEnd endOfChild(RunEnvironment context, String id) {
     StateReader reader = context.services().reader();
     RunInfo child = reader.lineages().child(context.info(), id);
     RunHead head = child == null ? null : reader.headOrNull(child.slot(), child.run());

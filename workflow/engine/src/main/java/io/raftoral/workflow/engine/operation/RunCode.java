@@ -203,7 +203,9 @@ public final class RunCode implements RunProgram {
       }
       if (!end.transfersChildren()) {
         context.children().warnOfUnfinishedCleanup();
-        KeptWork.report(context, completes);
+        if (context.warnsOfUnaccountedSteps()) {
+          KeptWork.report(context, context.children().findCompletedDespiteCancel(), completes);
+        }
       }
       if (continues) {
         context.signals().warnIfPassingOnOvertaken();
