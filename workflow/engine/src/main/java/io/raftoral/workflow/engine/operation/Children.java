@@ -338,8 +338,7 @@ final class Children {
       }
       if (isCancelled
           && ended.result() instanceof Result.Value
-          && (!completed.isEmpty()
-              || KeptWork.endOfChild(context, id) != KeptWork.ChildEnd.CLEANED_UP)) {
+          && KeptWork.endOfChild(context, id) != KeptWork.ChildEnd.CLEANED_UP) {
         completed.add(id);
       }
     }
