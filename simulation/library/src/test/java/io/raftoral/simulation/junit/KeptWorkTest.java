@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftoral.workflow.ContinueOptions;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
@@ -37,6 +39,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * reported.
  */
 class KeptWorkTest {
+  private static final TaskType<String, String> BOOK =
+      TaskType.of("book", String.class, String.class)
+          .withRetry(RetryPolicy.exponential(5, ofSeconds(1)));
+
   private final Set<String> held = new HashSet<>();
   private final Set<String> keys = new HashSet<>();
   private final List<String> calls = new ArrayList<>();
@@ -68,17 +74,15 @@ class KeptWorkTest {
 
   private String step(WorkflowContext context, String name, Runnable call) {
     return context
-        .sideEffect(
-            name,
-            String.class,
-            effect -> {
-              String key = effect.idempotencyKey();
-              SimulatedCall.taking(ofSeconds(1)).run(() -> receive(key, call));
-              calls.add(name);
-              return name;
-            })
+        .sideEffect(name, String.class, effect -> perform(name, effect.idempotencyKey(), call))
         .withTimeout(ofSeconds(30))
         .call();
+  }
+
+  private String perform(String name, String key, Runnable call) throws Exception {
+    SimulatedCall.taking(ofSeconds(1)).run(() -> receive(key, call));
+    calls.add(name);
+    return name;
   }
 
   private void receive(String key, Runnable call) {
@@ -112,6 +116,17 @@ class KeptWorkTest {
     return WorkflowType.of("trip", 1, String.class, String.class, code).withEdition(3);
   }
 
+  private VirtualCluster open(int nodes, WorkflowType<String, String> type) {
+    return VirtualCluster.of(nodes)
+        .register(type, leg)
+        .worker(
+            worker ->
+                worker.handle(
+                    BOOK,
+                    (what, task) -> perform("book", task.idempotencyKey(), () -> held.add(what))))
+        .open();
+  }
+
   private static List<String> warnings(VirtualCluster cluster) {
     return cluster.client().stream(RunFilter.ALL).toList().stream()
         .flatMap(run -> cluster.client().warnings(run.workflowId(), run.run()).stream())
@@ -122,7 +137,7 @@ class KeptWorkTest {
   /** Returns the kinds of warnings of the run and its children. */
   private List<String> run(WorkflowCode<String, String> code, Consumer<VirtualCluster> meanwhile) {
     var type = type(code);
-    try (VirtualCluster cluster = VirtualCluster.of(1).register(type, leg).open()) {
+    try (VirtualCluster cluster = open(1, type)) {
       cluster.start(type, "w", "");
       meanwhile.accept(cluster);
       cluster.advance(ofHours(1));
@@ -338,6 +353,7 @@ class KeptWorkTest {
   /** How a transfer takes the money. */
   enum Debit {
     STEP,
+    TASK,
     CHILD,
     STEP_IN_ALL,
     CHILD_IN_ALL
@@ -357,6 +373,8 @@ class KeptWorkTest {
         () -> {
           switch (debit) {
             case STEP -> book(context, "debit");
+            case TASK ->
+                context.task(BOOK, "debit").withTimeout(ofSeconds(30)).withFinishOnCancel().call();
             case CHILD -> child(context, "debit");
             case STEP_IN_ALL ->
                 context.all(List.of(() -> book(context, "debit"), () -> sleep(context, 800)));
@@ -413,7 +431,7 @@ class KeptWorkTest {
     for (long killMs = 100; killMs <= 700; killMs += 100) {
       keys.clear();
       held.clear();
-      try (VirtualCluster cluster = VirtualCluster.of(3).register(type, leg).open()) {
+      try (VirtualCluster cluster = open(3, type)) {
         cluster.start(type, "w", "");
         cancelDuringFirstStep(cluster);
         cluster.advance(ofMillis(killMs));
@@ -424,6 +442,21 @@ class KeptWorkTest {
             .as("warnings after a failover at %d ms, with %s", killMs, held)
             .contains(RunWarning.OUTCOME_UNKNOWN);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRollingDeploymentKeepsTheReportOfWorkThatOutlastedTheCancellation(Debit debit) {
+    var type = type((context, _) -> transfer(context, debit, Protection.NONE));
+    try (VirtualCluster cluster = open(3, type)) {
+      cluster.start(type, "w", "");
+      cancelDuringFirstStep(cluster);
+      cluster.deploy(type);
+      cluster.advance(ofHours(1));
+
+      assertThat(held).containsExactly("debit");
+      assertThat(warnings(cluster)).contains(RunWarning.OUTCOME_UNKNOWN);
     }
   }
 

@@ -124,6 +124,9 @@ class ReceiveOrderTest {
     "3, receive, change set restart approve, false",
     "3, receive, change set restart approve set, true",
     "3, receive, approve change kill, true",
+    "3, receive, approve change deploy, true",
+    "3, receive, approve deploy change, true",
+    "3, receive, change deploy approve, false",
     "2, receive, approve change, false"
   })
   void aHandlerThatOvertakesAWaitingSignalIsReported(
@@ -143,6 +146,7 @@ class ReceiveOrderTest {
           case "rejected" ->
               assertThat(catchThrowable(() -> run.update("change", Integer.class, -1)))
                   .isInstanceOf(UpdateFailedException.class);
+          case "deploy" -> cluster.deploy(type);
           case "restart" -> cluster.client().restart("p", 4);
           default -> cluster.killOwner("p");
         }
