@@ -89,13 +89,24 @@ final class EffectLedger {
       Set<String> answers,
       Set<Long> cooperativeRuns,
       Set<Long> edition2Runs,
+      Set<Long> edition3Runs,
       Map<Long, Set<Place>> zeroTimers) {
     Seen(Set<Long> cooperativeRuns, Set<Long> edition2Runs) {
-      this(cooperativeRuns, edition2Runs, Map.of());
+      this(cooperativeRuns, edition2Runs, Set.of(), Map.of());
     }
 
-    Seen(Set<Long> cooperativeRuns, Set<Long> edition2Runs, Map<Long, Set<Place>> zeroTimers) {
-      this(new ArrayList<>(), new HashSet<>(), cooperativeRuns, edition2Runs, zeroTimers);
+    Seen(
+        Set<Long> cooperativeRuns,
+        Set<Long> edition2Runs,
+        Set<Long> edition3Runs,
+        Map<Long, Set<Place>> zeroTimers) {
+      this(
+          new ArrayList<>(),
+          new HashSet<>(),
+          cooperativeRuns,
+          edition2Runs,
+          edition3Runs,
+          zeroTimers);
     }
 
     /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
@@ -224,7 +235,12 @@ final class EffectLedger {
   Seen seen(String workflowId) {
     return byWorkflow.computeIfAbsent(
         workflowId,
-        id -> new Seen(journals.cooperativeRuns(), journals.edition2Runs(), journals.zeroTimers()));
+        id ->
+            new Seen(
+                journals.cooperativeRuns(),
+                journals.edition2Runs(),
+                journals.edition3Runs(),
+                journals.zeroTimers()));
   }
 
   /**

@@ -51,6 +51,7 @@ final class JournalChecks {
 
   private final Set<Long> cooperativeRuns = new HashSet<>();
   private final Set<Long> edition2Runs = new HashSet<>();
+  private final Set<Long> edition3Runs = new HashSet<>();
   private final Map<Long, Set<EffectLedger.Place>> zeroTimers = new HashMap<>();
   private long positions;
   private long newestProgram;
@@ -88,6 +89,11 @@ final class JournalChecks {
     return edition2Runs;
   }
 
+  /** The runs of edition 3 or a later one. */
+  Set<Long> edition3Runs() {
+    return edition3Runs;
+  }
+
   /** By run, where timers without a duration are stored. A history does not show durations. */
   Map<Long, Set<EffectLedger.Place>> zeroTimers() {
     return zeroTimers;
@@ -103,6 +109,9 @@ final class JournalChecks {
       WorkflowProto.RunInfo parsed = WorkflowProto.RunInfo.parseFrom(info);
       if (EditionFeature.MESSAGES_BEFORE_RESUMING.isIn(parsed.getEdition())) {
         edition2Runs.add(run);
+      }
+      if (EditionFeature.LOSERS_STOP.isIn(parsed.getEdition())) {
+        edition3Runs.add(run);
       }
       if (parsed.getCooperative()) {
         cooperativeRuns.add(run);

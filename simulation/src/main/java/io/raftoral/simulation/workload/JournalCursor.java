@@ -424,6 +424,22 @@ final class JournalCursor {
     }
   }
 
+  /**
+   * Replays the end of a saga's body. In edition 3, it throws {@link Cancelled} without an entry if
+   * another branch has already decided the join, at position {@code decidedAt}.
+   */
+  void endSaga(long decidedAt) {
+    long position = length();
+    HistoryEntry next = journals.peek(label);
+    if (position == 0 && next != null && next.name().equals(Program.UNDO)) {
+      // No earlier entry shows when this branch started.
+      position = next.position();
+    }
+    if (journals.isEdition3() && decidedAt < position) {
+      throw new Cancelled();
+    }
+  }
+
   /** Returns whether the entry is a fired timer, and checks that it is not early. */
   boolean fired(HistoryEntry event, long deadlineMs) {
     if (!event.kind().equals("timer-fired")) {

@@ -23,6 +23,7 @@ final class Journals {
   private final boolean shared;
 
   private final boolean edition2;
+  private final boolean edition3;
   private final Set<EffectLedger.Place> zeroTimers;
 
   private final Map<String, Integer> cursors = new HashMap<>();
@@ -44,9 +45,11 @@ final class Journals {
       List<HistoryEntry> all,
       boolean shared,
       boolean edition2,
+      boolean edition3,
       Set<EffectLedger.Place> zeroTimers) {
     this.zeroTimers = zeroTimers;
     this.edition2 = edition2;
+    this.edition3 = edition3;
     this.shared = shared;
     long count = 0;
     for (HistoryEntry entry : all) {
@@ -88,6 +91,11 @@ final class Journals {
   /** Whether the run has the message order of edition 2, which later editions keep. */
   boolean isEdition2() {
     return edition2;
+  }
+
+  /** Whether the run has edition 3 or a later one. */
+  boolean isEdition3() {
+    return edition3;
   }
 
   boolean isShared() {

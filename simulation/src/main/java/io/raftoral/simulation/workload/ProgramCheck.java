@@ -85,6 +85,7 @@ final class ProgramCheck {
             run.journal(),
             seen.cooperativeRuns().contains(number),
             seen.edition2Runs().contains(number),
+            seen.edition3Runs().contains(number),
             seen.zeroTimers().getOrDefault(number, Set.of()));
   }
 

@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests {@link ProgramCheck} with fixed journals. {@link Program} explains the letters of the
@@ -58,6 +60,47 @@ class ProgramCheckTest {
         .isNull();
     assertThat(ProgramCheck.check(run, "S", inputs, new EffectLedger.Seen(Set.of(1L), Set.of())))
         .contains("position 2 holds \"signal\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3, <|[a]a>, assign undo, true",
+    "3, <|[a]a>, assign assign, false",
+    "2, <|[a]a>, assign assign, true",
+    "2, <|[a]a>, assign undo, false",
+    "3, <|[]a>, undo, true",
+    "3, {|[a]a}, assign undo, true"
+  })
+  void onlyEdition3CompensatesASagaWhoseBranchLostBeforeItStarted(
+      int edition, String program, String losersSteps, boolean isValid) {
+    List<HistoryEntry> journal = new ArrayList<>();
+    journal.add(entry(1, program.startsWith("<") ? "fork-race" : "fork-any", "2 branches"));
+    journal.add(new HistoryEntry("1.0.", 2, TIME, "branch-end", "", "", 1));
+    for (String step : (losersSteps + " branch-end").split(" ", -1)) {
+      long position = journal.size() + 1L;
+      journal.add(
+          step.equals(Program.UNDO)
+              ? new HistoryEntry("1.1.", position, TIME, "effect", step, Program.UNKNOWN, 1)
+              : new HistoryEntry("1.1.", position, TIME, step, "", "0", 1));
+    }
+    journal.add(entry(journal.size() + 1L, "join", "branch 0"));
+    journal.add(entry(journal.size() + 1L, "completed", "" + Program.see(0, "0")));
+    RunSummary summary =
+        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
+
+    String violation =
+        ProgramCheck.check(
+            new Finished(summary, program, journal),
+            program,
+            new ExternalInputs(false, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
+            new EffectLedger.Seen(
+                Set.of(1L), Set.of(1L), edition == 3 ? Set.of(1L) : Set.of(), Map.of()));
+
+    if (isValid) {
+      assertThat(violation).isNull();
+    } else {
+      assertThat(violation).startsWith("position 1.1.4 holds");
+    }
   }
 
   @Test
