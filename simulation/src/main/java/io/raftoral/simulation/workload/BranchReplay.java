@@ -23,13 +23,7 @@ final class BranchReplay {
   /** The effects and forks, which may outlast a cancellation. */
   private static final String OUTLASTING = "lxmrheRV(<{";
 
-  private static final long UNDECIDED = Long.MAX_VALUE;
-
   private final JournalCursor cursor;
-
-  /** The position at which a branch with a lower number decided this branch's join. */
-  private final long decidedAt;
-
   private int outlastingSteps;
   private long variable;
   private final List<Long> list = new ArrayList<>();
@@ -38,12 +32,7 @@ final class BranchReplay {
   private final SortedMap<String, Long> map = new TreeMap<>();
 
   BranchReplay(JournalCursor cursor) {
-    this(cursor, UNDECIDED);
-  }
-
-  private BranchReplay(JournalCursor cursor, long decidedAt) {
     this.cursor = cursor;
-    this.decidedAt = decidedAt;
   }
 
   /** Interprets the branch, and returns its result or throws its exception. */
@@ -281,7 +270,7 @@ final class BranchReplay {
       if (outlastingSteps > before) {
         cursor.receiveDeferredCancellation();
       }
-      cursor.endSaga(decidedAt);
+      cursor.endSaga();
     } catch (Program.Declined declined) {
       compensate();
       cursor.see(Program.FAILED);
@@ -297,25 +286,14 @@ final class BranchReplay {
   }
 
   /** How a branch ended: by returning {@code value}, or by throwing. */
-  private record Ended(long value, @Nullable RuntimeException thrown) {
-    /** Whether this end decides a fork of that kind, and so cancels the other branches. */
-    boolean decides(String kind) {
-      return !(thrown instanceof JournalCursor.Stopped)
-          && !kind.equals(thrown == null ? "fork-all" : "fork-any");
-    }
-  }
+  private record Ended(long value, @Nullable RuntimeException thrown) {}
 
   private void replayFork(String kind, Program.Block block) {
     cursor.cancellable();
     HistoryEntry fork = cursor.take(kind);
     List<Ended> ends = new ArrayList<>();
-    long firstDecision = UNDECIDED;
-    for (String part : block.parts()) {
-      JournalCursor child = cursor.branch(fork, ends.size());
-      ends.add(branch(child, part, firstDecision));
-      if (ends.getLast().decides(kind)) {
-        firstDecision = Math.min(firstDecision, child.length());
-      }
+    for (JournalCursor child : cursor.branches(fork, block.parts().size())) {
+      ends.add(branch(child, block.parts().get(ends.size())));
     }
     String decidedBy = replayJoin();
     boolean awaitedAllBranches = decidedBy.equals("all");
@@ -347,11 +325,11 @@ final class BranchReplay {
     cursor.see(end.value());
   }
 
-  private static Ended branch(JournalCursor child, String program, long decidedAt) {
+  private static Ended branch(JournalCursor child, String program) {
     RuntimeException thrown = null;
     long value = 0;
     try {
-      value = new BranchReplay(child, decidedAt).run(program);
+      value = new BranchReplay(child).run(program);
     } catch (Program.Declined | JournalCursor.Cancelled ended) {
       thrown = ended;
     } catch (JournalCursor.Stopped stopped) {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,12 @@ final class JournalCursor {
     }
   }
 
+  private static final long NEVER = Long.MAX_VALUE;
+
+  /** The kinds of entries which show that a branch has let the others run. */
+  private static final List<String> WAITS =
+      List.of("effect", "timer-set", "child-end", "join", "cancel");
+
   private final Journals journals;
   private final String label;
   private long observedHash;
@@ -58,6 +65,9 @@ final class JournalCursor {
 
   /** The highest position that was certainly applied when the latest outcome was computed. */
   private long appliedPosition;
+
+  /** The position that decides this branch's join or an enclosing one; 0 if before its start. */
+  private long lostAt = NEVER;
 
   JournalCursor(Journals journals, String label, long observedHash, long latestMs) {
     this.journals = journals;
@@ -93,6 +103,37 @@ final class JournalCursor {
             + "\"");
     journals.pass(label);
     return entry;
+  }
+
+  /** Returns readers at the start of the branches of {@code fork}. */
+  List<JournalCursor> branches(HistoryEntry fork, int count) {
+    List<JournalCursor> branches =
+        IntStream.range(0, count).mapToObj(number -> branch(fork, number)).toList();
+    long decidedAt = lostAt;
+    for (JournalCursor branch : branches) {
+      decidedAt = Math.min(decidedAt, branch.decidingEnd(fork));
+    }
+    for (JournalCursor branch : branches) {
+      branch.lostAt = decidedAt;
+      if (branch.decidingEnd(fork) != NEVER
+          && journals.remaining(branch.label).stream()
+              .map(HistoryEntry::kind)
+              .noneMatch(WAITS::contains)) {
+        // The later branches start after this one has ended.
+        decidedAt = 0;
+      }
+    }
+    return branches;
+  }
+
+  /** Returns the position of this unread branch's end, if such an end decides {@code fork}. */
+  private long decidingEnd(HistoryEntry fork) {
+    return journals.remaining(label).stream()
+        .filter(entry -> entry.kind().equals("branch-end"))
+        .filter(end -> !fork.kind().equals(end.value().equals("null") ? "fork-all" : "fork-any"))
+        .mapToLong(HistoryEntry::position)
+        .findFirst()
+        .orElse(NEVER);
   }
 
   /** Returns a reader at the start of a branch of {@code fork}. */
@@ -426,16 +467,10 @@ final class JournalCursor {
 
   /**
    * Replays the end of a saga's body. In edition 3, it throws {@link Cancelled} without an entry if
-   * another branch has already decided the join, at position {@code decidedAt}.
+   * the branch has already lost.
    */
-  void endSaga(long decidedAt) {
-    long position = length();
-    HistoryEntry next = journals.peek(label);
-    if (position == 0 && next != null && next.name().equals(Program.UNDO)) {
-      // No earlier entry shows when this branch started.
-      position = next.position();
-    }
-    if (journals.isEdition3() && decidedAt < position) {
+  void endSaga() {
+    if (journals.isEdition3() && lostAt <= length()) {
       throw new Cancelled();
     }
   }

@@ -62,44 +62,58 @@ class ProgramCheckTest {
         .contains("position 2 holds \"signal\"");
   }
 
+  /** Each step of a journal starts with the number of its branch. */
   @ParameterizedTest
   @CsvSource({
-    "3, <|[a]a>, assign undo, true",
-    "3, <|[a]a>, assign assign, false",
-    "2, <|[a]a>, assign assign, true",
-    "2, <|[a]a>, assign undo, false",
-    "3, <|[]a>, undo, true",
-    "3, {|[a]a}, assign undo, true"
+    "3, race, <|[a]a>, 0end 1assign 1effect 1throw, true",
+    "3, race, <|[a]a>, 0end 1assign 1assign 1end, false",
+    "2, race, <|[a]a>, 0end 1assign 1assign 1end, true",
+    "2, race, <|[a]a>, 0end 1assign 1effect 1throw, false",
+    "3, race, <|[]a>, 0end 1effect 1throw, true",
+    "3, race, <|[]a>, 0end 1assign 1end, false",
+    "3, race, <m[]a|>, 1end 0effect 0effect 0throw, true",
+    "3, race, <m|[a]m>, 1assign 0effect 0end 1effect 1end, true",
+    "3, race, <m|[]mm>, 0effect 0end 1effect 1cancel 1throw, true",
+    "3, any, {|[a]a}, 0end 1assign 1effect 1throw, true",
+    "3, any, {!|[a]a}, 0throw 1assign 1assign 1end, true",
+    "3, all, (|[a]a), 0end 1assign 1assign 1end, true",
+    "3, all, (!|[a]a), 0throw 1assign 1effect 1throw, true"
   })
-  void onlyEdition3CompensatesASagaWhoseBranchLostBeforeItStarted(
-      int edition, String program, String losersSteps, boolean isValid) {
+  void onlyEdition3CompensatesASagaThatEndsAfterItsBranchHasLost(
+      int edition, String join, String program, String steps, boolean isValid) {
     List<HistoryEntry> journal = new ArrayList<>();
-    journal.add(entry(1, program.startsWith("<") ? "fork-race" : "fork-any", "2 branches"));
-    journal.add(new HistoryEntry("1.0.", 2, TIME, "branch-end", "", "", 1));
-    for (String step : (losersSteps + " branch-end").split(" ", -1)) {
-      long position = journal.size() + 1L;
+    journal.add(entry(1, "fork-" + join, "2 branches"));
+    for (String step : steps.split(" ", -1)) {
+      String kind = step.substring(1);
+      String value =
+          Map.of("end", "null", "assign", "0", "effect", Program.UNKNOWN)
+              .getOrDefault(kind, "cancelled");
       journal.add(
-          step.equals(Program.UNDO)
-              ? new HistoryEntry("1.1.", position, TIME, "effect", step, Program.UNKNOWN, 1)
-              : new HistoryEntry("1.1.", position, TIME, step, "", "0", 1));
+          new HistoryEntry(
+              "1." + step.charAt(0) + ".",
+              journal.size() + 1L,
+              TIME,
+              Set.of("end", "throw").contains(kind) ? "branch-end" : kind,
+              "",
+              value,
+              1));
     }
-    journal.add(entry(journal.size() + 1L, "join", "branch 0"));
-    journal.add(entry(journal.size() + 1L, "completed", "" + Program.see(0, "0")));
+    journal.add(entry(journal.size() + 1L, "terminated", ""));
     RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
+        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.TERMINATED, TIME, TIME, journal.size());
 
     String violation =
         ProgramCheck.check(
             new Finished(summary, program, journal),
             program,
-            new ExternalInputs(false, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
+            new ExternalInputs(true, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
             new EffectLedger.Seen(
                 Set.of(1L), Set.of(1L), edition == 3 ? Set.of(1L) : Set.of(), Map.of()));
 
     if (isValid) {
       assertThat(violation).isNull();
     } else {
-      assertThat(violation).startsWith("position 1.1.4 holds");
+      assertThat(violation).containsPattern("^position 1.1.[34] holds");
     }
   }
 
