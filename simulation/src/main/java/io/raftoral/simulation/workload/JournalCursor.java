@@ -55,9 +55,6 @@ final class JournalCursor {
   /** The waits for an update without a timeout that the program has yet to start. */
   private long updateWaitsAhead;
 
-  /** The entries that record the end of a handler, which {@code journalLength()} omits. */
-  private long handlerEnds;
-
   // The numbers of the last received messages. An earlier run may have received the first ones.
   private long lastSignal;
   private long lastNote;
@@ -344,7 +341,7 @@ final class JournalCursor {
 
   /** Returns what {@code journalLength()} returns here. */
   long lengthSeenByCode() {
-    return length() - handlerEnds;
+    return length() - journals.handlerEndsUpTo(length());
   }
 
   /** Replays a poll, and returns the signal or null. */
@@ -381,7 +378,6 @@ final class JournalCursor {
     HistoryEntry following = journals.peek(label);
     if (isShared() && following != null && following.kind().equals("branch-end")) {
       take("branch-end");
-      handlerEnds++;
     }
   }
 

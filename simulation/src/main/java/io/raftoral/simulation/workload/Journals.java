@@ -128,6 +128,13 @@ final class Journals {
     return count == 0 ? 0 : entries.getOrDefault(branch, List.of()).get(count - 1).position();
   }
 
+  /** Counts the recorded ends of handlers, which {@code journalLength()} omits in every branch. */
+  long handlerEndsUpTo(long position) {
+    return entries.getOrDefault("", List.of()).stream()
+        .filter(entry -> entry.kind().equals("branch-end") && entry.position() <= position)
+        .count();
+  }
+
   /** Whether a branch's next entry sets a timer without a duration. */
   boolean isAtZeroTimer(String branch) {
     return zeroTimers.contains(new EffectLedger.Place(storedIn(branch), next(branch).position()));

@@ -119,6 +119,46 @@ class ProgramCheckTest {
     }
   }
 
+  /** A handler runs during the sleep, before the branch reads the length, or after that. */
+  @ParameterizedTest
+  @CsvSource({
+    "timer-set signal assign branch-end timer-fired fork-all now, 6",
+    "timer-set timer-fired fork-all signal assign branch-end now, 6",
+    "timer-set timer-fired fork-all now signal assign branch-end, 4"
+  })
+  void theJournalLengthInABranchOmitsEarlierEndsOfHandlers(String kinds, long length) {
+    assertThat(checkLengthInBranch(kinds, length)).isNull();
+    assertThat(checkLengthInBranch(kinds, length + 1)).contains("its observed hash is");
+    assertThat(checkLengthInBranch(kinds, length - 1)).contains("its observed hash is");
+  }
+
+  private static @Nullable String checkLengthInBranch(String kinds, long length) {
+    List<String> order = List.of(kinds.split(" ", -1));
+    String branch = order.indexOf("fork-all") + 1 + ".0.";
+    long handled = Program.see(0, "7");
+    long atFork = order.indexOf("signal") < order.indexOf("fork-all") ? handled : 0;
+    List<HistoryEntry> journal = new ArrayList<>();
+    for (String kind : order) {
+      String value =
+          Map.of("signal", "7", "assign", "" + handled, "branch-end", "null")
+              .getOrDefault(kind, TIME.plus(Program.LONG_SLEEP).toString());
+      journal.add(
+          new HistoryEntry(
+              kind.equals("now") ? branch : "", journal.size() + 1L, TIME, kind, "", value, 1));
+    }
+    journal.add(new HistoryEntry(branch, 8, TIME, "branch-end", "", "null", 1));
+    journal.add(entry(9, "join", "all"));
+    journal.add(
+        entry(10, "completed", "" + Program.see(handled, "" + Program.see(atFork, "" + length))));
+    RunSummary summary =
+        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
+    return ProgramCheck.check(
+        new Finished(summary, "T(j)", journal),
+        "T(j)",
+        new ExternalInputs(false, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
+        new EffectLedger.Seen(Set.of(1L), Set.of(1L), Set.of(1L), Map.of()));
+  }
+
   @Test
   void aRunMustReturnTheHashOfItsObservedValues() {
     assertThat(
