@@ -233,6 +233,37 @@ class SimulatedWorkersTest {
   }
 
   @Test
+  void anAtMostOnceTaskThatLosesARaceBeforeAWorkerGetsItHasNoUnknownOutcome() {
+    var type =
+        type((context, input) ->
+                context.race(
+                    List.of(
+                        context
+                                .task(RENDER, input)
+                                .withTimeout(Duration.ofSeconds(1))
+                                .withDelivery(Delivery.AT_MOST_ONCE)
+                            ::call,
+                        () -> {
+                          context.commit();
+                          return "cached";
+                        })))
+            .withEdition(3);
+    cluster = builder.register(type).open();
+    var _ = startWorker(Duration.ZERO);
+    cluster.advance(Duration.ofSeconds(5));
+
+    SimulatedRun<String> run = cluster.start(type, "w", "a");
+
+    assertThat(run.result()).isEqualTo("cached");
+    assertThat(run.describe().journal())
+        .extracting(entry -> entry.kind())
+        .containsSubsequence("intent", "cancel");
+    assertThat(cluster.client().warnings("w", run.describe().summary().run())).isEmpty();
+    cluster.advance(Duration.ofMinutes(1));
+    assertThat(taskEvents).isEmpty();
+  }
+
+  @Test
   void heartbeatsKeepATaskThatOutlastsItsLease() {
     var type = open((context, input) -> context.task(RENDER, input).call());
     var _ = startWorker(Duration.ofSeconds(7));

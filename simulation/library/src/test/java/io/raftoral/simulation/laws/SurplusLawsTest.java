@@ -42,14 +42,15 @@ class SurplusLawsTest {
    * (118), the child of a cancelled handler (245, 315, 20003) or of preempted code (1638), a
    * registration after an inner saga (345, 549) or a harmless child (39808), or before a shielded
    * step (554, 685), and an {@code any} that returns despite a cancellation (287, 5398, 7356,
-   * 20007), an interrupt that meets an answer (20921), and a child's own cleanup (31853).
+   * 20007), an interrupt that meets an answer (20921), a child's own cleanup (31853), and a task
+   * that no worker has received (32693).
    */
   @Test
   void formerCounterexamplesObeyTheLaws() {
     Stream<Long> seeds =
         Stream.of(
             12L, 42L, 118L, 245L, 287L, 315L, 345L, 481L, 549L, 554L, 685L, 1638L, 5072L, 5398L,
-            7356L, 20003L, 20007L, 20921L, 31853L, 39808L);
+            7356L, 20003L, 20007L, 20921L, 31853L, 32693L, 39808L);
     assertThat(new SurplusSearch(directory).violations(seeds)).isEmpty();
   }
 

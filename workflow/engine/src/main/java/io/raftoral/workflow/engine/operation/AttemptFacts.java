@@ -21,10 +21,8 @@ record AttemptFacts(
 
   /** How far the body got. */
   enum Body {
+    /** Includes a task that was admitted, but withdrawn before any worker started it. */
     NOT_STARTED,
-
-    /** The task was admitted, but withdrawn before any worker started it. */
-    WITHDRAWN,
 
     /** It has an intent, and its owner or worker is gone. */
     LOST,
@@ -63,10 +61,8 @@ record AttemptFacts(
 
   Verdict verdict(Delivery delivery, boolean verifiesAllFailures) {
     boolean atMostOnce = delivery == Delivery.AT_MOST_ONCE;
-    Verdict unstarted = cancelled ? Verdict.CANCELLED_BEFORE_START : Verdict.EXPIRED_BEFORE_START;
     return switch (body) {
-      case NOT_STARTED -> unstarted;
-      case WITHDRAWN -> cancelled && atMostOnce ? Verdict.UNKNOWN : unstarted;
+      case NOT_STARTED -> cancelled ? Verdict.CANCELLED_BEFORE_START : Verdict.EXPIRED_BEFORE_START;
       case LOST -> Verdict.UNKNOWN;
       case RETURNED -> Verdict.VALUE;
       case FAILED -> {

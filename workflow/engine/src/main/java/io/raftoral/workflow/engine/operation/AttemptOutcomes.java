@@ -196,7 +196,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     }
     if (thrown != null && (cancelled || execution.timedOut())) {
       return new AttemptFacts(
-          task != null && task.withdrawUnstarted() ? Body.WITHDRAWN : Body.FAILED,
+          task != null && task.withdrawUnstarted() ? Body.NOT_STARTED : Body.FAILED,
           cancelled,
           execution.timedOut(),
           null);

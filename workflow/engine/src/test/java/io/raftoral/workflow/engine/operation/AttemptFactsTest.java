@@ -27,9 +27,7 @@ class AttemptFactsTest {
           # body,      cancelled, timed out, at least once, at most once
           NOT_STARTED, true,  false, CANCELLED_BEFORE_START, CANCELLED_BEFORE_START
           NOT_STARTED, false, true,  EXPIRED_BEFORE_START,   EXPIRED_BEFORE_START
-          WITHDRAWN,   true,  false, CANCELLED_BEFORE_START, UNKNOWN
-          WITHDRAWN,   true,  true,  CANCELLED_BEFORE_START, UNKNOWN
-          WITHDRAWN,   false, true,  EXPIRED_BEFORE_START,   EXPIRED_BEFORE_START
+          NOT_STARTED, true,  true,  CANCELLED_BEFORE_START, CANCELLED_BEFORE_START
           LOST,        false, false, UNKNOWN,                UNKNOWN
           FAILED,      true,  false, CANCELLED_IN_FLIGHT,    UNKNOWN
           FAILED,      true,  true,  CANCELLED_IN_FLIGHT,    UNKNOWN
