@@ -436,8 +436,9 @@ public interface WorkflowContext {
 
   /**
    * Returns the number of journal positions that the run has used (with {@link Scheduling#THREADS},
-   * this branch), which is the same on every replica. A run should {@linkplain #continueAsNew
-   * continue as new} well before it reaches the journal limit.
+   * this branch), which is the same on every replica. It omits entries that the engine exempts from
+   * the journal limit, such as a handler's end. A run should {@linkplain #continueAsNew continue as
+   * new} well before it reaches the journal limit.
    */
   long journalLength();
 

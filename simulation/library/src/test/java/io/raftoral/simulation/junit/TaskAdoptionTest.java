@@ -423,6 +423,27 @@ class TaskAdoptionTest {
   }
 
   @Test
+  void aDeclinedTaskIsCancelledWithoutAnUnknownOutcome() {
+    open((context, input) -> atMostOnceTask(context, input).call());
+    startWorker(5_000, 1);
+    var busy = start("busy");
+    runForMs(500);
+    startOutdatedWorker();
+    var declined = start("SVG");
+    runForMs(500);
+
+    declined.cancel("not needed");
+
+    assertThatThrownBy(declined::result).hasMessageContaining("not needed");
+    assertThat(declined.describe().journal())
+        .extracting(entry -> entry.kind())
+        .containsExactly("cancel", "cancelled");
+    assertThat(busy.result()).isEqualTo("busy");
+    runForMs(2_000);
+    assertThat(events).containsExactly("begin busy", "end busy");
+  }
+
+  @Test
   void aWorkerWithoutTheKeyLeavesTasksToAnother() {
     builder.valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("new", new byte[32])));
     open((context, input) -> atMostOnceTask(context, input).call());
