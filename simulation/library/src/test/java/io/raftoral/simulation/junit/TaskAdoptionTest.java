@@ -424,7 +424,11 @@ class TaskAdoptionTest {
 
   @Test
   void aDeclinedTaskIsCancelledWithoutAnUnknownOutcome() {
-    open((context, input) -> atMostOnceTask(context, input).call());
+    WorkflowCode<String, String> code =
+        (context, input) ->
+            atMostOnceTask(context, input).withTimeout(Duration.ofMinutes(1)).call();
+    type = WorkflowType.of("report", 1, String.class, String.class, code).withEdition(3);
+    cluster = builder.register(type).open();
     startWorker(5_000, 1);
     var busy = start("busy");
     runForMs(500);
