@@ -192,6 +192,54 @@ class CodePositionTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"BRANCH, SAGA", "RACE_WINNER, SAGA", "SAGA, BRANCH"})
+  void aCompensationCoversTheBookingOfAFailedInnerSaga(CodePosition outer, CodePosition inner) {
+    rules = Rules.EDITION_3;
+    onlyTheWinnerOfARaceStaysBooked(new Layout(0, List.of(), List.of(outer, inner), 9_000, 0));
+  }
+
+  @Test
+  void aFailedInnerSagaWithoutLateWorkLeavesTheCompensationToASibling() {
+    rules = Rules.EDITION_3;
+    String result =
+        run(
+            new Layout(0, List.of(), List.of(), 9_000, 0),
+            context -> {
+              try {
+                return context.<String, RuntimeException>saga(
+                    saga -> {
+                      saga.compensateWith(call(context, "undo b", 0)::call);
+                      throw new UnsupportedOperationException(
+                          context.race(
+                              List.<Callable<String>>of(
+                                  () -> context.saga(_ -> bookAndWait(context)),
+                                  call(context, "b", 3_000).withFinishOnCancel()::call,
+                                  () -> {
+                                    context.sleep(SECOND);
+                                    return "expired";
+                                  })));
+                    });
+              } catch (UnsupportedOperationException failed) {
+                return "failed";
+              }
+            });
+
+    assertThat(result).isEqualTo("failed");
+    assertThat(ledger).containsExactly("a", "b", "undo b");
+    assertThat(cluster().warningKinds()).isEmpty();
+  }
+
+  private String bookAndWait(WorkflowContext context) {
+    String booking =
+        context.saga(
+            saga -> {
+              saga.compensateWith(call(context, "undo a", 0)::call);
+              return call(context, "a", 0).call();
+            });
+    return booking + context.receive("never", String.class);
+  }
+
+  @ParameterizedTest
   @MethodSource("layouts")
   void anInterruptibleBookingThatLosesARaceIsUndoneOrReported(Layout layout) {
     String loser =

@@ -283,6 +283,10 @@ public final class WorkLedger {
 
   void onCompensated(WorkScope saga) {
     close(saga, Moment.COMPENSATED);
+    if (saga.unit != null
+        && (!saga.doubts.isEmpty() || saga.stranded.stream().anyMatch(work -> work.wasDue))) {
+      saga.unit.shareRegistration();
+    }
   }
 
   /**
