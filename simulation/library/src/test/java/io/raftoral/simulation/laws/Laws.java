@@ -222,8 +222,13 @@ final class Laws {
         if (balance.contains(id) || id.startsWith("letter")) {
           continue;
         }
+        // This deployment appends a step to the handler, which can be cancelled after its deposit.
+        boolean isReportedAsUnfinished =
+            isIncompatiblyDeployed() && run.reports().count(RunWarning.UNHANDLED_MESSAGE) > 0;
         require(
-            !run.noted("handled", id) || run.reports().count(RunWarning.LATE_MESSAGE) > 0,
+            !run.noted("handled", id)
+                || run.reports().count(RunWarning.LATE_MESSAGE) > 0
+                || isReportedAsUnfinished,
             Rule.DEPOSIT_IS_PASSED_ON_OR_REPORTED,
             id);
         // As documented, handlers run while cleanup awaits a condition.
@@ -332,11 +337,46 @@ final class Laws {
                           && !isCleanup(note.tag().substring(loser.length())))) {
         require(false, Rule.LOSING_SAGA_IS_REFUNDED, note);
         require(
-            run.reports().count("outcome-unknown") > 0,
+            run.reports().count("outcome-unknown") > 0 || needsNoWarning(run, note.tag()),
             Rule.LOSING_SAGA_IS_REFUNDED_OR_REPORTED,
             note);
       }
     }
+  }
+
+  /** Whether a saga has kept no work, or has left it to an enclosing saga that did not succeed. */
+  private static boolean needsNoWarning(Run run, String saga) {
+    if (successes(run).noneMatch(tag -> isWithin(tag, saga))
+        && run.notes("starting").stream().noneMatch(note -> isWithin(note.tag(), saga))) {
+      return true;
+    }
+    String unit = saga;
+    for (Note registered : run.notes("registered").reversed()) {
+      String outer = registered.tag();
+      if (isWithin(unit, outer + "/0body")) {
+        if (run.status() == RunStatus.TERMINATED && !hasFinished(run, outer)
+            || hasUndone(run, outer, unit)) {
+          return true;
+        }
+        unit = outer;
+      }
+    }
+    return false;
+  }
+
+  /** A generated saga has one compensation, which covers its first step, child or inner saga. */
+  private static boolean hasUndone(Run run, String outer, String inner) {
+    String body = outer + "/0body/";
+    String statement = body + inner.substring(body.length()).replaceFirst("/.*", "");
+    return successes(run).anyMatch((outer + "/1undo/refund")::equals)
+        && run.notes("started").stream()
+            .map(Note::tag)
+            .filter(tag -> tag.startsWith(body) && tag.indexOf('/', body.length()) < 0)
+            .noneMatch(tag -> tag.compareTo(statement) < 0)
+        && successes(run)
+            .filter(tag -> tag.startsWith(body))
+            .filter(tag -> isWithin(tag, statement) || tag.compareTo(statement) < 0)
+            .allMatch(tag -> isWithin(tag, inner));
   }
 
   // Law 3

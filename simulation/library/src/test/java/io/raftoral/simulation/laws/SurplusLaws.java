@@ -414,7 +414,7 @@ final class SurplusLaws {
   /** Returns what began to stop a statement, from its innermost fork up to a shield. */
   private List<Stop> stops(Statement statement) {
     List<Stop> stops = new ArrayList<>();
-    boolean isInCancelledBranch = false;
+    boolean isResultUnused = false;
     for (Block block : blocks(statement)) {
       Statement owner = block.owner;
       if (owner.kind() == Kind.SHIELD) {
@@ -428,18 +428,25 @@ final class SurplusLaws {
         break;
       }
       if (owner.kind().forks()) {
-        isInCancelledBranch |= notes.containsKey("cancelled " + block.tag());
+        isResultUnused |= notes.containsKey("cancelled " + block.tag()) || isPassedOver(block);
         Moment decision = decisionAgainst(block);
         if (decision != null) {
           stops.add(
               new Stop(owner.kind() == Kind.ALL ? Cause.FAILED_ALL : Cause.LOST_RACE, decision));
         }
       } else if (!parents.containsKey(owner.id())
-          && !(stops.isEmpty() && !isInCancelledBranch && hasDeliveredResult(owner))) {
+          && !(stops.isEmpty() && !isResultUnused && hasDeliveredResult(owner))) {
         addStopsOfRun(owner, stops);
       }
     }
     return stops;
+  }
+
+  /** Whether a branch of an {@code any} has failed, and the other one has delivered the result. */
+  private boolean isPassedOver(Block branch) {
+    return branch.owner.kind() == Kind.ANY
+        && has("returned", branch.owner)
+        && !notes.containsKey("returned " + branch.tag());
   }
 
   /** Whether code has used its steps for a result, or for the next run's input. */
