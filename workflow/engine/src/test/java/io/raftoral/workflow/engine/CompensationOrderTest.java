@@ -238,6 +238,34 @@ class CompensationOrderTest {
     start(Format.NEWEST, 1_000, type).assertResult("receipt");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"child", "signal", "poll"})
+  void aHandlerThatStartsAfterTheDeadlineDoesNotKeepTheRunOpen(String step) {
+    var child = edition.type("child", (_, _) -> "");
+    var type =
+        edition.type(
+            (context, _) -> {
+              context.onSignal(
+                  "mail",
+                  String.class,
+                  _ -> {
+                    switch (step) {
+                      case "child" -> context.startChild(child, "c", "");
+                      case "signal" -> context.signal("other", "mail", "");
+                      default -> context.poll("letter", String.class);
+                    }
+                  });
+              return charge(context).withFinishOnCancel().call();
+            });
+    RacingCluster run = start(Format.NEWEST, 100, type, child);
+    run.nodes.advance(200);
+    run.signal("mail", "");
+
+    assertThat(run.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(ledger).containsExactly("charge");
+    assertThat(run.warningKinds()).contains(RunWarning.UNHANDLED_MESSAGE);
+  }
+
   @Test
   void aFinishingAttemptStillTimesOutAndIsNotRetried() {
     RacingCluster run =

@@ -646,6 +646,11 @@ public final class BranchEffects {
     return running != null && running.state == StopState.FINISHING;
   }
 
+  /** Whether an attempt's own thread has ended, and the branch has yet to notice. */
+  boolean hasBodyEnded() {
+    return running != null && running.finished;
+  }
+
   /**
    * Whether code is running that a cancellation waits for: a verifier, or an attempt that may
    * finish.

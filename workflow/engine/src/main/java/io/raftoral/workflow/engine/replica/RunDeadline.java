@@ -13,6 +13,7 @@ import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,9 @@ final class RunDeadline {
 
   /** Whether the run is known to have the warning {@link RunWarning#CLEANUP_OVERDUE}. */
   private volatile boolean hasOverdueWarning;
+
+  /** The number of steps that {@link #awaitIfOverdue} holds back, and that do not yield. */
+  private final AtomicInteger heldShortSteps = new AtomicInteger();
 
   RunDeadline(RunHost host, RunServices services, RunInfo info) {
     this.host = host;
@@ -162,11 +166,17 @@ final class RunDeadline {
     }
     host.checkDeadlineNow();
     boolean[] timedOut = {false};
-    branch.parkUntil(
-        () -> {
-          timedOut[0] = host.isTimedOut();
-          return timedOut[0] || interrupted.getAsBoolean();
-        });
+    int shortSteps = operation.isLongRunning() ? 0 : 1;
+    heldShortSteps.addAndGet(shortSteps);
+    try {
+      branch.parkUntil(
+          () -> {
+            timedOut[0] = host.isTimedOut();
+            return timedOut[0] || interrupted.getAsBoolean();
+          });
+    } finally {
+      heldShortSteps.addAndGet(-shortSteps);
+    }
     return timedOut[0];
   }
 
@@ -336,11 +346,22 @@ final class RunDeadline {
       scheduleCheckIn(services.backoffMs(replayChecks++));
     } else if (incarnation.openSagas() > 0 || incarnation.hasMainReturned()) {
       proposeExpiry(nowMs, true);
-    } else if (incarnation.hasFinishingAttempt()) {
+    } else if (awaitsAttempt(incarnation)) {
       scheduleCheckIn(RETRY_MS);
     } else {
       endRun(nowMs);
     }
+  }
+
+  /**
+   * Whether an attempt may yet finish. One whose body has ended would wait for ever for the turn
+   * that a held step keeps.
+   */
+  private boolean awaitsAttempt(Incarnation incarnation) {
+    boolean isTurnKept = heldShortSteps.get() > 0;
+    return incarnation.branches().stream()
+        .map(Branch::effects)
+        .anyMatch(effects -> effects.isFinishing() && !(isTurnKept && effects.hasBodyEnded()));
   }
 
   private void endRun(long nowMs) {
@@ -417,7 +438,9 @@ final class RunDeadline {
         incarnation == null
             ? List.of()
             : incarnation.branches().stream()
-                .filter(branch -> !branch.isFinished() && branch.currentOperation() != null)
+                .filter(branch -> !branch.isFinished())
+                // A held short step is no current operation.
+                .filter(branch -> branch.currentOperation() != null || heldShortSteps.get() > 0)
                 .map(Branch::scope)
                 .toList();
     List<RunWarning> warnings = new ArrayList<>();
