@@ -71,7 +71,7 @@ final class RestorableCluster implements EngineSetup, Requester {
     this(seed, SimPlan.Profile.SWARM, everyNode, registered);
   }
 
-  /** The profile injects no faults here. It only decides whether nodes may have apply stalls. */
+  /** The profile injects no faults here. It decides about apply stalls and randomized limits. */
   RestorableCluster(
       long seed, SimPlan.Profile profile, boolean everyNode, WorkflowType<?, ?>... registered) {
     this(seed, profile, KNOBS, everyNode, registered);

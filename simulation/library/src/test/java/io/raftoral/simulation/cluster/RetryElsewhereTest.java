@@ -170,9 +170,11 @@ class RetryElsewhereTest {
     assertThat(retries()).isEmpty();
   }
 
+  /** If the only healthy node stalled after the crash, retries would run on the sick node. */
   @ParameterizedTest
   @MethodSource("seeds")
   void ordersSurviveTheCrashOfARecipient(long seed) {
+    applyStalls = false;
     start(seed).place(ORDERS / 2);
     cluster.control.kill(1 + sick % 3);
     place(ORDERS / 2);
