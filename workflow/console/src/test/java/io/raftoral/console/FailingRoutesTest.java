@@ -84,6 +84,7 @@ class FailingRoutesTest {
     var options = ConsoleTransport.options();
     RaftoralNode node =
         Raftoral.node("n1")
+            .cluster("test")
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(directory)
