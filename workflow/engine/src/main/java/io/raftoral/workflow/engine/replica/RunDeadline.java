@@ -354,8 +354,8 @@ final class RunDeadline {
   }
 
   /**
-   * Whether an attempt may yet finish. One whose body has ended would wait for ever for the turn
-   * that a held step keeps.
+   * Whether the timeout has to wait for an attempt. Waiting for one whose body has ended would
+   * deadlock if a step that is blocked in {@link #awaitIfOverdue} holds the turn.
    */
   private boolean awaitsAttempt(Incarnation incarnation) {
     boolean isTurnKept = heldShortSteps.get() > 0;
@@ -439,7 +439,7 @@ final class RunDeadline {
             ? List.of()
             : incarnation.branches().stream()
                 .filter(branch -> !branch.isFinished())
-                // A held short step is no current operation.
+                // Short steps do not set the current operation.
                 .filter(branch -> branch.currentOperation() != null || heldShortSteps.get() > 0)
                 .map(Branch::scope)
                 .toList();
