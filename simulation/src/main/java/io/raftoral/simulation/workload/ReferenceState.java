@@ -286,20 +286,23 @@ public final class ReferenceState implements ReferenceModel {
         checkDeadline(
             Math.max(run.head.wakeMs(), run.changedMs), limitMs, "a sleeping run to be woken", run);
       }
+      long readyMs = run.changedMs;
       if (!run.head.requests().timedOut()) {
         long deadlineMs = Math.max(run.info.origin().deadlineMs(), run.info.startedMs());
-        checkDeadline(
-            Math.max(deadlineMs, finishing.delayUntilMs(run.info.run())),
-            limitMs,
-            "a run to time out",
-            run);
+        long delayedUntilMs = finishing.delayUntilMs(run.info.run());
+        checkDeadline(Math.max(deadlineMs, delayedUntilMs), limitMs, "a run to time out", run);
+        if (deadlineMs <= cluster.nowMs()) {
+          // An overdue run handles no signal or timer until its timeout is applied, which can
+          // be up to a second after its last attempt ends.
+          readyMs = Math.max(readyMs, delayedUntilMs);
+        }
       }
       if (run.last instanceof Outcome.TimerSet timer) {
-        checkDeadline(Math.max(timer.deadlineMs(), run.changedMs), limitMs, "a timer to fire", run);
+        checkDeadline(Math.max(timer.deadlineMs(), readyMs), limitMs, "a timer to fire", run);
       }
       if (OperatedWorkflow.canContinue(run, runs)) {
         checkDeadline(
-            Math.max(run.changedMs, pauses.delayUntilMs(cluster.nowMs()))
+            Math.max(readyMs, pauses.delayUntilMs(cluster.nowMs()))
                 + OperatedWorkflow.MAX_EFFECT_MS,
             limitMs,
             "a run that waits for nothing to continue",
