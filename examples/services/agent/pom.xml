@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <version.raftoral>0.10.0-SNAPSHOT</version.raftoral>
+    <version.raftoral>0.10.0</version.raftoral>
     <version.spring-ai>2.0.2</version.spring-ai>
   </properties>
 
