@@ -319,6 +319,14 @@ final class BranchReplay {
           default -> !awaitedAllBranches;
         };
     require(isValidJoin, "branch " + decidingBranch + " cannot have decided the join of " + kind);
+    if (awaitedAllBranches && cursor.isEdition3()) {
+      // Every branch of an any has thrown, and a cancellation takes precedence over failures.
+      for (Ended each : ends) {
+        if (each.thrown() instanceof JournalCursor.Cancelled cancelled) {
+          throw cancelled;
+        }
+      }
+    }
     if (end.thrown() != null) {
       throw end.thrown();
     }

@@ -148,6 +148,10 @@ final class JournalCursor {
     return journals.isShared();
   }
 
+  boolean isEdition3() {
+    return journals.isEdition3();
+  }
+
   boolean isAtEnd() {
     return journals.atEnd(label);
   }

@@ -119,6 +119,49 @@ class ProgramCheckTest {
     }
   }
 
+  /** A branch {@code !} fails at once, and a branch {@code S} waits until it is cancelled. */
+  @ParameterizedTest
+  @CsvSource({
+    "3, {!|S}, cancelled",
+    "3, {S|!}, cancelled",
+    "3, {!|S|!}, cancelled",
+    "3, {!|!}, failed",
+    "2, {!|S}, failed",
+    "2, {S|!}, cancelled",
+    "2, {!|S|!}, failed"
+  })
+  void onlyEdition3ThrowsTheCancellationOfAnAnyWhoseFirstBranchFailed(
+      int edition, String program, String end) {
+    String otherEnd = end.equals("failed") ? "cancelled" : "failed";
+
+    assertThat(checkCancelledAny(edition, program, end)).isNull();
+    assertThat(checkCancelledAny(edition, program, otherEnd))
+        .contains("holds \"" + otherEnd + "\", not \"" + end + '"');
+  }
+
+  private static @Nullable String checkCancelledAny(int edition, String program, String end) {
+    List<String> parts = Program.Block.at(program, 0).parts();
+    List<HistoryEntry> journal = new ArrayList<>();
+    journal.add(entry(1, "fork-any", parts.size() + " branches"));
+    for (int i = 0; i < parts.size(); i++) {
+      for (String kind :
+          parts.get(i).equals("S") ? List.of("cancel", "branch-end") : List.of("branch-end")) {
+        journal.add(new HistoryEntry("1." + i + ".", journal.size() + 1L, TIME, kind, "", "", 1));
+      }
+    }
+    journal.add(entry(journal.size() + 1L, "join", "all"));
+    journal.add(entry(journal.size() + 1L, end, ""));
+    RunStatus status = end.equals("failed") ? RunStatus.FAILED : RunStatus.CANCELLED;
+    RunSummary summary =
+        new RunSummary("w1", 1, Program.TYPE, 1, status, TIME, TIME, journal.size());
+    return ProgramCheck.check(
+        new Finished(summary, program, journal),
+        program,
+        new ExternalInputs(false, true, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
+        new EffectLedger.Seen(
+            Set.of(1L), Set.of(1L), edition == 3 ? Set.of(1L) : Set.of(), Map.of()));
+  }
+
   /** A handler runs during the sleep, before the branch reads the length, or after that. */
   @ParameterizedTest
   @CsvSource({
