@@ -622,7 +622,7 @@ public final class RandomWorkflows implements EngineWorkload {
       types.add(old);
       return types;
     }
-    return upgrade.hasNext(node)
+    return upgrade.hasNewCode(node)
         ? List.of(old, Program.type(2, outside))
         : capabilities.types(node, old, Program.type(2, outside));
   }

@@ -126,8 +126,16 @@ final class RollingUpgrade {
   }
 
   /** Whether a process that starts on this node now has the new release. */
-  boolean hasNext(int node) {
+  private boolean hasNext(int node) {
     return isPlanned() && world.nowNanos() >= upgradedNanos.getOrDefault(node, Long.MAX_VALUE);
+  }
+
+  /**
+   * Whether such a process also has the new workflow code. Until all nodes have announced, the
+   * engine could choose that code for a run on a node that lacks it.
+   */
+  boolean hasNewCode(int node) {
+    return hasNext(node) && isKnown();
   }
 
   /** Records the start of a process, and returns the newest format that its release supports. */
@@ -146,7 +154,7 @@ final class RollingUpgrade {
    * the code migrates with the upgrade, unless a member has never been up.
    */
   int edition(int node) {
-    return !isPlanned() || hasNext(node) && isKnown()
+    return !isPlanned() || hasNewCode(node)
         ? edition
         : Math.min(edition, EditionRules.newestIn(olderRelease.format()));
   }
