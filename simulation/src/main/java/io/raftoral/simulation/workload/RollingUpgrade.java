@@ -131,8 +131,8 @@ final class RollingUpgrade {
   }
 
   /**
-   * Whether such a process also has the new workflow code. Until all nodes have announced, the
-   * engine could choose that code for a run on a node that lacks it.
+   * Whether a process that starts on this node now has the new workflow code. Until all nodes have
+   * announced, the engine could choose that code for a run on a node that lacks it.
    */
   boolean hasNewCode(int node) {
     return hasNext(node) && isKnown();
