@@ -270,7 +270,7 @@ final class RocksTable implements Table {
     }
     lock.writeLock().lock();
     try (IngestExternalFileOptions options =
-        new IngestExternalFileOptions().setMoveFiles(offer.mayTake()).setWriteGlobalSeqno(false)) {
+        new IngestExternalFileOptions().setMoveFiles(offer.mayTake())) {
       requireOpen();
       ColumnFamilyHandle state = handle(Family.STATE);
       // Drop whole files unless a view still needs them. The range deletion covers the remaining
