@@ -26,7 +26,7 @@ jobs:
           java-version: 25
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/cache@v4
         with:
           # In this container, Java's home directory differs from $HOME.

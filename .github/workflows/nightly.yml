@@ -44,7 +44,7 @@ jobs:
           java-version: 25
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - if: matrix.suite == 'chart'
         uses: azure/setup-helm@v4
       - if: matrix.suite == 'processes'

@@ -27,7 +27,7 @@ jobs:
           cache: maven
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - id: pages
         if: github.ref == 'refs/heads/main'
         uses: actions/configure-pages@v5

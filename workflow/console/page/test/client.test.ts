@@ -33,12 +33,13 @@ after(async () => {
   await cluster?.close();
 });
 
-type Answer<T> = { data?: T; error?: unknown; response: Response };
+type Answer<T> = { data?: T; error?: unknown; response?: Response | undefined };
 
 /** Repeats a request while its error is retryable, for example before the first election. */
 async function done<T>(call: () => Promise<Answer<T>>): Promise<T> {
   for (;;) {
     const { data, error, response } = await call();
+    assert.ok(response, String(error));
     if (response.ok) {
       assert.equal(error, undefined);
       return data!;
@@ -51,6 +52,7 @@ async function done<T>(call: () => Promise<Answer<T>>): Promise<T> {
 
 async function refused(call: Promise<Answer<unknown>>, status: number, code: string): Promise<Problem> {
   const { error, response } = await call;
+  assert.ok(response, String(error));
   const problem = error as Problem;
   assert.deepEqual([response.status, problem.code, problem.status], [status, code, status], problem.detail);
   return problem;

@@ -29,9 +29,14 @@ describe('JSON', () => {
 
   test('is parsed like standard JSON where precision does not matter', () => {
     assert.deepEqual(parseExactly('{"a":[1,true,null]}'), { a: [1, true, null] });
-    assert.deepEqual(parseExactly('[1.0,0.0,-1.50,2.44140625E-4,3.3333333333333335E-4,1E5,100,0.3333333333333333]'), [
-      1, 0, -1.5, 0.000244140625, 0.00033333333333333335, 100_000, 100, 0.3333333333333333,
+    assert.deepEqual(parseExactly('[1.0,0.0,-1.50,2.44140625E-4,1.4285714285714287E-4,1E5,100,0.3333333333333333]'), [
+      1, 0, -1.5, 0.000244140625, 0.00014285714285714287, 100_000, 100, 0.3333333333333333,
     ]);
+  });
+
+  test('keeps the digits of numbers that JavaScript would round', () => {
+    const numbers = '[12345678901234567890,9007199254740993,3.3333333333333335E-4]';
+    assert.equal(JSON.stringify(parseExactly(numbers)), numbers);
   });
 });
 
