@@ -140,7 +140,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
-            <version>3.5.6</version>
+            <version>3.7.0</version>
             <executions>
               <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
             </executions>
@@ -214,7 +214,7 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
+            <version>3.12.0</version>
             <inherited>false</inherited>
             <configuration>
               <ratchetFrom>802a67b7e5b68dc61b95b55ae2eb4e101c327721</ratchetFrom>
@@ -263,7 +263,7 @@
             <!-- Attaches a software bill of materials to each artifact. -->
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.1</version>
+            <version>2.9.3</version>
             <configuration>
               <outputFormat>json</outputFormat>
               <includeProvidedScope>false</includeProvidedScope>
@@ -374,38 +374,38 @@
     <!-- Reproducible archives: the same sources give the same bytes. -->
     <project.build.outputTimestamp>2026-12-28T00:00:00Z</project.build.outputTimestamp>
 
-    <version.archunit>1.5.0</version.archunit>
+    <version.archunit>1.5.1</version.archunit>
     <version.assertj>3.27.7</version.assertj>
-    <version.awaitility>4.3.0</version.awaitility>
-    <version.aws-sdk>2.59.7</version.aws-sdk>
-    <version.bouncycastle>1.84</version.bouncycastle>
-    <version.error-prone>2.52.0</version.error-prone>
-    <version.h2>2.4.240</version.h2>
+    <version.awaitility>4.4.1</version.awaitility>
+    <version.aws-sdk>2.61.10</version.aws-sdk>
+    <version.bouncycastle>1.87</version.bouncycastle>
+    <version.error-prone>2.54.0</version.error-prone>
+    <version.h2>2.6.260</version.h2>
     <version.hdrhistogram>2.2.2</version.hdrhistogram>
-    <version.hikaricp>7.0.2</version.hikaricp>
+    <version.hikaricp>7.1.0</version.hikaricp>
     <!-- Stays on 3.1, which accepts the jackson-annotations that other libraries select (decision 0075). -->
-    <version.jackson>3.1.8</version.jackson>
-    <version.japicmp>0.27.0</version.japicmp>
+    <version.jackson>3.1.10</version.jackson>
+    <version.japicmp>1.1.0</version.japicmp>
     <version.jctools>4.0.7</version.jctools>
     <version.jetbrains-annotations>26.1.0</version.jetbrains-annotations>
     <version.jmh>1.37</version.jmh>
     <version.jqwik>1.9.3</version.jqwik>
     <version.jspecify>1.0.1</version.jspecify>
     <version.json-schema-validator>3.0.9</version.json-schema-validator>
-    <version.junit>5.14.1</version.junit>
+    <version.junit>5.14.5</version.junit>
     <version.lincheck>3.7</version.lincheck>
-    <version.mariadb>3.5.11</version.mariadb>
-    <version.micrometer>1.17.2</version.micrometer>
-    <version.mysql>9.4.0</version.mysql>
-    <version.netty>4.2.20.Final</version.netty>
-    <version.nullaway>0.14.3</version.nullaway>
+    <version.mariadb>4.0.0</version.mariadb>
+    <version.micrometer>1.17.4</version.micrometer>
+    <version.mysql>26.10.0</version.mysql>
+    <version.netty>4.2.22.Final</version.netty>
+    <version.nullaway>0.14.4</version.nullaway>
     <version.picocli>4.7.7</version.picocli>
-    <version.postgresql>42.7.14</version.postgresql>
+    <version.postgresql>42.7.15</version.postgresql>
     <!-- Code that is generated for and compiled against 3.25 also runs on 4.x, but not the reverse (decision 0075). -->
     <version.protobuf>3.25.9</version.protobuf>
     <version.protoc>3.25.5</version.protoc>
-    <version.rocksdb>11.8.1</version.rocksdb>
-    <version.slf4j>2.0.17</version.slf4j>
+    <version.rocksdb>11.14.0</version.rocksdb>
+    <version.slf4j>2.0.20</version.slf4j>
 
     <!-- The linter takes three quarters of the compiler's time, so it checks tests only with -Dall. -->
     <compiler.checks.tests>-XDchecks=none</compiler.checks.tests>
@@ -527,8 +527,8 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-invoker-plugin</artifactId><version>3.10.1</version></plugin>
-        <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>3.10.3</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-invoker-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>5.1.14</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
@@ -620,7 +620,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <executions>
             <execution><id>default-test</id><phase>${tests.run.phase}</phase></execution>
           </executions>
@@ -685,14 +685,14 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
                 <requireJavaVersion><version>[17,)</version></requireJavaVersion>
                 <requirePluginVersions/>
                 <dependencyConvergence/>
@@ -714,7 +714,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
         <executions>
           <execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution>
         </executions>
@@ -772,7 +772,7 @@
       <plugin>
         <groupId>org.jacoco</groupId>
         <artifactId>jacoco-maven-plugin</artifactId>
-        <version>0.8.15</version>
+        <version>0.8.16</version>
         <executions>
           <execution><id>agent</id><goals><goal>prepare-agent</goal></goals></execution>
           <execution><id>report</id><phase>verify</phase><goals><goal>report</goal></goals></execution>

@@ -16,8 +16,8 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.build.timestamp.format>yyyyMMddHHmm.ss</maven.build.timestamp.format>
     <!-- The compatibility tests run older releases, which need these versions, on this class path. -->
-    <version.jackson>3.2.4</version.jackson>
-    <version.protobuf>4.36.2</version.protobuf>
+    <version.jackson>3.3.1</version.jackson>
+    <version.protobuf>4.37.1</version.protobuf>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-examples</artifactId></dependency>
@@ -170,6 +170,29 @@
           <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
         </dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Releases up to 0.9.0 call a method that RocksDB 11.12 lacks, so their nodes keep their own version. -->
+                <id>released-rocksdb</id>
+                <phase>${tests.compile.phase}</phase>
+                <goals><goal>copy</goal></goals>
+                <configuration>
+                  <skip>${quick}</skip>
+                  <artifactItems>
+                    <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>11.8.1</version><destFileName>released-rocksdb.jar</destFileName></artifactItem>
+                  </artifactItems>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

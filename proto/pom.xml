@@ -29,7 +29,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${version.protoc}</protocVersion>
+          <protoc>${version.protoc}</protoc>
           <!-- Classes of removed messages remain in existing checkouts. To drop them, rename this directory and the
                ID below. -->
           <outputDirectory>${project.build.directory}/generated-sources/schema-2</outputDirectory>

@@ -14,7 +14,7 @@
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.raft</module.name>
-    <version.pitest>1.20.3</version.pitest>
+    <version.pitest>1.30.2</version.pitest>
     <version.pitest-junit5>1.2.3</version.pitest-junit5>
     <reach.classes>io/raftoral/raft/**</reach.classes>
     <reach.minimum>0.75</reach.minimum>

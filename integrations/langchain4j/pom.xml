@@ -25,7 +25,7 @@
       <!-- Jackson 2 and 3 share this artifact. -->
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version></dependency>
       <!-- For tests: the AWS SDK brings a version that the build bans. -->
-      <dependency><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.3.6</version></dependency>
+      <dependency><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.4.0</version></dependency>
     </dependencies>
   </dependencyManagement>
   <dependencies>
@@ -37,7 +37,7 @@
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-anthropic</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-ollama</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-google-ai-gemini</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
-    <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-bedrock</artifactId><version>1.16.3</version><scope>test</scope></dependency>
+    <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-bedrock</artifactId><version>1.24.1</version><scope>test</scope></dependency>
     <!-- This beta module is from an older LangChain4j release than the others. -->
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-agentic</artifactId><version>1.19.0-beta29</version><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>

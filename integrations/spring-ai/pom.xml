@@ -21,7 +21,7 @@
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
     <!-- The oldest supported release line, with its managed versions. -->
     <version.spring-boot>4.0.10</version.spring-boot>
-    <version.spring-ai>2.0.2</version.spring-ai>
+    <version.spring-ai>2.0.3</version.spring-ai>
     <version.jackson>3.1.8</version.jackson>
     <version.micrometer>1.16.9</version.micrometer>
     <version.slf4j>2.0.20</version.slf4j>
@@ -42,8 +42,8 @@
     <!-- A provider whose responses contain data that the next request must repeat. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-anthropic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>2.41.34</version><scope>test</scope></dependency>
-    <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.0.2. -->
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>2.61.10</version><scope>test</scope></dependency>
+    <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.0.3. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-deepseek</artifactId><version>2.0.0-M2</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-google-genai</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-vector-store-advisor</artifactId><scope>test</scope></dependency>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
   <groupId>com.example</groupId>
@@ -17,7 +17,7 @@
   <properties>
     <java.version>25</java.version>
     <version.raftoral>0.10.0</version.raftoral>
-    <version.spring-ai>2.0.2</version.spring-ai>
+    <version.spring-ai>2.1.1</version.spring-ai>
   </properties>
 
   <dependencyManagement>

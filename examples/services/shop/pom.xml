@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
   <groupId>com.example</groupId>
@@ -32,7 +32,7 @@
       <groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId><version>${version.raftoral}</version>
       <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions>
     </dependency>
-    <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>11.8.1</version><classifier>${rocksdb.platform}</classifier></dependency>
+    <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>11.14.0</version><classifier>${rocksdb.platform}</classifier></dependency>
     <dependency>
       <groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><version>${version.raftoral}</version><scope>test</scope>
       <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions>

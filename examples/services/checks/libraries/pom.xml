@@ -13,7 +13,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <version.raftoral>0.10.0</version.raftoral>
     <raftoral.root>${project.basedir}/../../../..</raftoral.root>
-    <version.micrometer>1.17.2</version.micrometer>
+    <version.micrometer>1.17.4</version.micrometer>
     <version.protobuf>3.25.9</version.protobuf>
     <!-- Selects the test in the package hosts. -->
     <host>None</host>
@@ -36,12 +36,12 @@
     <profile>
       <id>newest</id>
       <properties>
-        <version.jackson>3.3.0</version.jackson>
+        <version.jackson>3.3.1</version.jackson>
         <version.jspecify>1.0.1</version.jspecify>
-        <version.micrometer>1.18.0</version.micrometer>
-        <version.netty>4.2.21.Final</version.netty>
-        <version.protobuf>4.36.2</version.protobuf>
-        <version.rocksdb>11.8.1</version.rocksdb>
+        <version.micrometer>1.18.1</version.micrometer>
+        <version.netty>4.2.22.Final</version.netty>
+        <version.protobuf>4.37.1</version.protobuf>
+        <version.rocksdb>11.14.0</version.rocksdb>
         <version.slf4j>2.0.20</version.slf4j>
       </properties>
     </profile>
@@ -74,17 +74,17 @@
       <id>grpc</id>
       <properties><host>Grpc</host></properties>
       <dependencies>
-        <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>1.85.1</version></dependency>
-        <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId><version>1.85.1</version></dependency>
-        <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>1.85.1</version></dependency>
-        <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>1.85.1</version></dependency>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>1.86.0</version></dependency>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId><version>1.86.0</version></dependency>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>1.86.0</version></dependency>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>1.86.0</version></dependency>
       </dependencies>
     </profile>
     <profile>
       <id>aws</id>
       <properties><host>Aws</host></properties>
       <dependencies>
-        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>2.59.7</version></dependency>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>2.61.10</version></dependency>
       </dependencies>
     </profile>
     <profile>
@@ -100,7 +100,7 @@
       <properties><host>Quarkus</host></properties>
       <dependencyManagement>
         <dependencies>
-          <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>3.33.2</version><type>pom</type><scope>import</scope></dependency>
+          <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>3.33.5.1</version><type>pom</type><scope>import</scope></dependency>
         </dependencies>
       </dependencyManagement>
       <dependencies>
@@ -179,8 +179,8 @@
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-bom</artifactId><version>${version.raftoral}</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>5.14.1</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>org.bouncycastle</groupId><artifactId>bc-jdk18on-bom</artifactId><version>1.84</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>5.14.5</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bc-jdk18on-bom</artifactId><version>1.87</version><type>pom</type><scope>import</scope></dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -213,7 +213,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.6</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.raftoral.bootstrapWaitMs=0</argLine>
           <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>

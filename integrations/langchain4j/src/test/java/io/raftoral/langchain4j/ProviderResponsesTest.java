@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.http.apache.ApacheHttpClient;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.bedrockruntime.BedrockRuntimeClient;
 
@@ -122,7 +122,7 @@ class ProviderResponsesTest {
             .defaultsMode(DefaultsMode.LEGACY)
             .credentialsProvider(
                 StaticCredentialsProvider.create(AwsBasicCredentials.create("dummy", "dummy")))
-            .httpClientBuilder(ApacheHttpClient.builder().socketTimeout(clientTimeout))
+            .httpClientBuilder(Apache5HttpClient.builder().socketTimeout(clientTimeout))
             .overrideConfiguration(config -> config.apiCallTimeout(clientTimeout))
             .build();
     return BedrockChatModel.builder()
