@@ -57,6 +57,16 @@ class RuntimesTest {
     assertContains(run(JDK, null, logStore, "a", "b"), first, second);
   }
 
+  /** RocksDB 11 has its own encoding for the index of evenly spaced keys. */
+  @Test
+  void largeTablesSurviveARocksDbDowngradeAndUpgrade() throws Exception {
+    Class<?> main = SequentialKeys.class;
+    String store = directory.resolve("state").toString();
+    assertContains(runMain(JDK, null, main, List.of(store, "1")), "keys: 40000.");
+    assertContains(runMain(JDK, "rocksdbjni-10.1.3", main, List.of(store, "3")), "keys: 80000.");
+    assertContains(runMain(JDK, null, main, List.of(store, "5")), "keys: 120000.");
+  }
+
   @Test
   void aMinimalImageKeepsExceptionFieldsOrBlocksTheRun() throws Exception {
     Path image = directory.resolve("image");
@@ -80,6 +90,13 @@ class RuntimesTest {
   }
 
   private String run(Path jdk, String replacement, String kind, String... ids) throws Exception {
+    List<String> args = new ArrayList<>(List.of(directory.resolve(kind).toString(), kind));
+    args.addAll(List.of(ids));
+    return runMain(jdk, replacement, Service.class, args);
+  }
+
+  private String runMain(Path jdk, String replacement, Class<?> main, List<String> args)
+      throws Exception {
     List<String> classPath =
         new ArrayList<>(List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
     if (replacement != null) {
@@ -96,10 +113,8 @@ class RuntimesTest {
                 "-Dio.raftoral.bootstrapWaitMs=0",
                 "-cp",
                 String.join(File.pathSeparator, classPath),
-                Service.class.getName(),
-                directory.resolve(kind).toString(),
-                kind));
-    command.addAll(List.of(ids));
+                main.getName()));
+    command.addAll(args);
     return output(command);
   }
 
