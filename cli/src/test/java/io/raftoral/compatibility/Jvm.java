@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Builds command lines for child JVMs that use a release's classes or the current ones. Both use
- * the current libraries, except that releases keep their RocksDB.
+ * the current libraries, except that releases use RocksDB 11.8.1.
  */
 final class Jvm {
 
@@ -22,7 +22,7 @@ final class Jvm {
 
   private Jvm() {}
 
-  /** Returns a release's jars and its libraries. */
+  /** Returns a release's jars and the libraries to run them with. */
   static String classPath(Release release) {
     String releasedRocksDb = testClasses().resolveSibling("released-rocksdb.jar").toString();
     Stream<String> libraries =
