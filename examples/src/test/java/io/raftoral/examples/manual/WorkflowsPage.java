@@ -117,6 +117,7 @@ interface WorkflowsPage {
 
   void use(String result);
 
+  @SuppressWarnings("LoopConditionChecker") // In the manual, running stands for a volatile field.
   default void consume(
       RaftoralClient client, KafkaConsumer<String, Order> consumer, boolean running) {
     while (running) {

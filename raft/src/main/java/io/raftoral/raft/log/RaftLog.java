@@ -169,6 +169,7 @@ public final class RaftLog {
    *
    * @throws LogStorage.CompactedException if {@code from} has been compacted
    */
+  @SuppressWarnings("MixedMutabilityReturnType")
   public List<Entry> entries(long from, long to, long maxBytes) {
     if (from >= to) {
       return List.of();

@@ -141,6 +141,7 @@ final class BatchFile {
   }
 
   /** All batches in a directory, the oldest first. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   static List<StoredBatch> all(Path directory, Envelopes envelopes) {
     if (!Files.isDirectory(directory)) {
       return List.of();

@@ -50,6 +50,7 @@ final class WorkflowTool implements ToolCallback {
    *
    * @throws IllegalStateException if one was added by an advisor: it would run on every node
    */
+  @SuppressWarnings("MixedMutabilityReturnType")
   static Set<String> offered(@Nullable ChatOptions options) {
     if (!(options instanceof ToolCallingChatOptions tools) || tools.getToolCallbacks() == null) {
       return Set.of();

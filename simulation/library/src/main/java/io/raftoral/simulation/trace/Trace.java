@@ -55,6 +55,7 @@ public final class Trace {
   }
 
   /** Returns the retained lines, oldest first. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   public List<TraceLine> lines() {
     if (all != null) {
       return List.copyOf(all);

@@ -82,6 +82,7 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   }
 
   @Override
+  @SuppressWarnings("MixedMutabilityReturnType")
   public @Nullable List<NamedType> findSubtypes(MapperConfig<?> config, Annotated annotated) {
     if (!legacyFormat && Enum.class.isAssignableFrom(annotated.getRawType())) {
       // Enum constants with bodies are subclasses, but need no type name.

@@ -28,6 +28,7 @@ public final class RoundedIntegers {
         .anyMatch(rounded -> returned.contains(rounded) && !sent.contains(rounded));
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType")
   private static Set<String> largeIntegers(byte[] json) {
     if (json.length < MIN_DIGITS || json[0] == '"') {
       return Set.of();

@@ -25,6 +25,7 @@ public final class MutableState {
   private static final ClassValue<List<Field>> FIELDS =
       new ClassValue<>() {
         @Override
+        @SuppressWarnings("MixedMutabilityReturnType")
         protected List<Field> computeValue(Class<?> type) {
           List<Field> fields = new ArrayList<>();
           for (Class<?> each = type; each != null; each = each.getSuperclass()) {

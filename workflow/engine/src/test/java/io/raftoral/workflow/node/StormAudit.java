@@ -50,6 +50,7 @@ final class StormAudit {
   }
 
   /** Returns a description of each guarantee that a run has violated. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   List<String> violations(Run run) {
     List<String> tasks = StormApplication.steps(run.order().version());
     List<Receipt> receipts = run.order().receipts();

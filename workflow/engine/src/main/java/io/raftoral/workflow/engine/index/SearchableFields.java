@@ -91,6 +91,7 @@ public final class SearchableFields {
   }
 
   /** Returns the searchable values of a run as JSON, by name. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   public Map<String, String> values(RunInfo info) {
     List<String> searchableNames = names.apply(info.type());
     if (searchableNames.isEmpty()) {

@@ -122,6 +122,7 @@ final class ExpiryScheduler implements ProposalListener {
     }
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType")
   private List<Command> nextCommands() {
     otherRetentions = services.capabilities().otherRetentions(services.config().node());
     long nowMs = services.clock().nowMs();

@@ -135,6 +135,7 @@ final class StartMessages {
   /**
    * The early handling is a wait for a timer that was never set, before any other wait or effect.
    */
+  @SuppressWarnings("MixedMutabilityReturnType")
   private NavigableMap<Long, String> findRecordedMessages() {
     NavigableMap<Long, String> messages = new TreeMap<>();
     BranchJournal journal = context.branch().journal();

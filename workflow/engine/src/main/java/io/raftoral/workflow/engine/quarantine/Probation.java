@@ -89,6 +89,7 @@ final class Probation {
     }
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType")
   private synchronized List<GuardedRun> nextTrial() {
     scheduled = false;
     if (--intervalsLeft > 0 && table.containsAny(runsInTrial)) {

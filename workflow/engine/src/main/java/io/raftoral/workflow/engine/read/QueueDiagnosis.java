@@ -201,6 +201,7 @@ final class QueueDiagnosis {
   /**
    * One wait for each branch of a run; none if any branch can make progress regardless of permits.
    */
+  @SuppressWarnings("MixedMutabilityReturnType")
   private List<Wait> readWaits(RunRef ref) {
     RunInfo run = reader.info(ref.slot(), ref.run());
     RunHead head = reader.headOrNull(ref.slot(), ref.run());

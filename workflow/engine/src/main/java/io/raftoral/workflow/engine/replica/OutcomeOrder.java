@@ -62,6 +62,7 @@ final class OutcomeOrder {
   }
 
   /** Removes and returns the waiting branches whose earlier outcomes are all confirmed. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   List<Branch> takeReadyWaiters() {
     if (waiting.isEmpty()) {
       return List.of();

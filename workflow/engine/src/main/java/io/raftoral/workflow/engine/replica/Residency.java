@@ -214,6 +214,7 @@ public final class Residency implements RunMemory.Resident {
   }
 
   /** What the run waits for if it is suspended or queued, otherwise nothing. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   public List<RunActivity> activities() {
     if (!isQueued()) {
       return activities;

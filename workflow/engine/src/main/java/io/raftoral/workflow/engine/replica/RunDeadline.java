@@ -257,6 +257,7 @@ final class RunDeadline {
   }
 
   /** Returns the IDs of the children that a timed-out run's cleanup awaits. Takes the lock. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   private List<String> childrenOfCleanup() {
     try (ShortLock _ = host.hold()) {
       if (host.isClosed() || !host.isTimedOut()) {

@@ -510,6 +510,7 @@ public final class EngineRequests {
   }
 
   /** Removes and returns the matching proposals with this key. The caller must complete them. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   private synchronized List<Proposal> removePending(Key key, Predicate<? super Proposal> filter) {
     List<Proposal> proposals = pending.get(key);
     if (proposals == null) {
@@ -525,6 +526,7 @@ public final class EngineRequests {
   }
 
   /** Removes and returns all matching proposals. The caller must complete them. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   private synchronized List<Proposal> removePending(Predicate<? super Proposal> filter) {
     if (pending.isEmpty()) {
       return List.of();

@@ -260,6 +260,7 @@ public final class RecordCodec {
   }
 
   /** Decodes effect counters, keeping their order. */
+  @SuppressWarnings("MixedMutabilityReturnType")
   public static Map<String, Long> counts(List<WorkflowProto.Count> counts) {
     if (counts.isEmpty()) {
       return Map.of();
