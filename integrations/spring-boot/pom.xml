@@ -20,6 +20,7 @@
     <!-- The oldest supported release line, with its managed versions. examples/services also tests the newest. -->
     <version.spring-boot>4.0.10</version.spring-boot>
     <version.jackson>3.1.8</version.jackson>
+    <version.mariadb>3.5.11</version.mariadb>
     <version.micrometer>1.16.9</version.micrometer>
     <version.slf4j>2.0.20</version.slf4j>
   </properties>

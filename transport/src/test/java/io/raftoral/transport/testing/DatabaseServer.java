@@ -93,7 +93,7 @@ public final class DatabaseServer implements AutoCloseable {
               "--auth-root-authentication-method=normal");
           return new DatabaseServer(
               directory,
-              "jdbc:mariadb://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true",
+              shopUrl("mariadb", port),
               "root",
               Stream.concat(
                       Stream.of(
@@ -108,6 +108,12 @@ public final class DatabaseServer implements AutoCloseable {
                       Stream.of(options))
                   .toList());
         });
+  }
+
+  /** MariaDB's driver requires a trusted certificate by default, which these servers lack. */
+  private static String shopUrl(String scheme, int port) {
+    String url = "jdbc:" + scheme + "://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true";
+    return scheme.equals("mariadb") ? url + "&sslMode=disable" : url;
   }
 
   /** MySQL, from the directory in {@code RAFTORAL_MYSQL}: Debian's {@code mysqld} is MariaDB. */
@@ -128,7 +134,7 @@ public final class DatabaseServer implements AutoCloseable {
           run(directory, program, "--no-defaults", "--initialize-insecure", data);
           return new DatabaseServer(
               directory,
-              "jdbc:" + scheme + "://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true",
+              shopUrl(scheme, port),
               "root",
               Stream.concat(
                       Stream.of(
