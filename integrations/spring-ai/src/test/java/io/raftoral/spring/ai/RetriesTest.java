@@ -36,6 +36,8 @@ import org.springframework.ai.openai.OpenAiChatModel;
 import org.springframework.ai.openai.OpenAiChatOptions;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.core.retry.RetryTemplate;
+import org.springframework.http.client.JdkClientHttpRequestFactory;
+import org.springframework.web.client.RestClient;
 
 /** Tests that a model's built-in retries are disabled automatically in workflow code. */
 class RetriesTest {
@@ -118,7 +120,7 @@ class RetriesTest {
               .build();
       default ->
           OllamaChatModel.builder()
-              .ollamaApi(OllamaApi.builder().baseUrl(url).build())
+              .ollamaApi(OllamaApi.builder().baseUrl(url).restClientBuilder(jdkClient()).build())
               .options(OllamaChatOptions.builder().model("m").build())
               .retryTemplate(
                   new RetryTemplate(
@@ -128,6 +130,11 @@ class RetriesTest {
                           .build()))
               .build();
     };
+  }
+
+  /** The AWS SDK brings Apache's client, which Spring would select and which repeats a 503. */
+  private static RestClient.Builder jdkClient() {
+    return RestClient.builder().requestFactory(new JdkClientHttpRequestFactory());
   }
 
   private static String ask(ChatModel model, String way) {
