@@ -170,29 +170,6 @@
           <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
         </dependency>
       </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <!-- Releases up to 0.9.0 call a method that RocksDB 11.12 lacks, so their nodes keep their own version. -->
-                <id>released-rocksdb</id>
-                <phase>${tests.compile.phase}</phase>
-                <goals><goal>copy</goal></goals>
-                <configuration>
-                  <skip>${quick}</skip>
-                  <artifactItems>
-                    <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>11.8.1</version><destFileName>released-rocksdb.jar</destFileName></artifactItem>
-                  </artifactItems>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Builds command lines for child JVMs that use a release's classes or the current ones. Both use
- * the current libraries, except that releases use RocksDB 11.8.1.
+ * the current libraries.
  */
 final class Jvm {
 
@@ -22,13 +22,11 @@ final class Jvm {
 
   private Jvm() {}
 
-  /** Returns a release's jars and the libraries to run them with. */
+  /** Returns a release's jars and the current libraries. */
   static String classPath(Release release) {
-    String releasedRocksDb = testClasses().resolveSibling("released-rocksdb.jar").toString();
     Stream<String> libraries =
         CURRENT_ENTRIES.stream()
-            .filter(entry -> entry.endsWith(".jar") && !isRaftoralJar(Path.of(entry)))
-            .map(entry -> isRocksDb(Path.of(entry)) ? releasedRocksDb : entry);
+            .filter(entry -> entry.endsWith(".jar") && !isRaftoralJar(Path.of(entry)));
     return Stream.concat(release.jars().stream().map(Path::toString), libraries)
         .collect(Collectors.joining(File.pathSeparator));
   }
@@ -48,10 +46,6 @@ final class Jvm {
   /** Runs a command and returns its output. The timeout allows for building a release. */
   static String run(Path directory, List<String> command) throws IOException, InterruptedException {
     return ChildProcess.run(directory, Duration.ofHours(1), command);
-  }
-
-  private static boolean isRocksDb(Path jar) {
-    return jar.getFileName().toString().startsWith("rocksdbjni-");
   }
 
   private static boolean isRaftoralJar(Path jar) {

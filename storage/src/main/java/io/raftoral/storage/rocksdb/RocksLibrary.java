@@ -10,7 +10,7 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * Loads RocksDB's native library. Unless one is installed, RocksDB extracts a 19 MB copy to the
+ * Loads RocksDB's native library. Unless one is installed, RocksDB extracts a 17 MB copy to the
  * temporary directory and deletes it only on a clean exit, so every killed process leaks one. This
  * class extracts it to a private directory and deletes it right after loading. Where a loaded
  * library cannot be deleted, as on Windows, it is deleted on exit.
