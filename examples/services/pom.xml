@@ -30,6 +30,7 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-s3</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId></dependency>
