@@ -25,6 +25,7 @@
     <version.jackson>3.1.8</version.jackson>
     <version.micrometer>1.16.9</version.micrometer>
     <version.slf4j>2.0.20</version.slf4j>
+    <version.bedrock>2.61.10</version.bedrock>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -42,7 +43,7 @@
     <!-- A provider whose responses contain data that the next request must repeat. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-anthropic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>2.61.10</version><scope>test</scope></dependency>
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>${version.bedrock}</version><scope>test</scope></dependency>
     <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.0.3. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-deepseek</artifactId><version>2.0.0-M2</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-google-genai</artifactId><scope>test</scope></dependency>
@@ -64,4 +65,13 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- The tests of 0.9.0 count requests. Newer SDKs bring Apache HttpClient 5, which Spring would select and which repeats a 503. -->
+      <id>previous-release</id>
+      <properties>
+        <version.bedrock>2.41.34</version.bedrock>
+      </properties>
+    </profile>
+  </profiles>
 </project>
