@@ -14,6 +14,10 @@ updates:
     ignore:
       # Decision 0005.
       - dependency-name: "net.jqwik:*"
+      # Later versions break services that work today, for the reasons in pom.xml.
+      - dependency-name: "io.netty:*"
+      - dependency-name: "org.rocksdb:*"
+      - dependency-name: "software.amazon.awssdk:*"
       # The build uses the oldest supported release lines of these (docs/compatibility.md).
       - dependency-name: "com.google.protobuf:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
@@ -28,10 +32,6 @@ updates:
       - dependency-name: "dev.langchain4j:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
       # A new major version of these changes the supported range.
-      - dependency-name: "io.netty:*"
-        update-types: ["version-update:semver-major"]
-      - dependency-name: "org.rocksdb:*"
-        update-types: ["version-update:semver-major"]
       - dependency-name: "org.slf4j:*"
         update-types: ["version-update:semver-major"]
       - dependency-name: "org.junit*"

@@ -44,7 +44,7 @@
   </dependencies>
   <profiles>
     <profile>
-      <!-- The tests of 0.9.0 use the Apache HttpClient 4 module, which this version of the SDK no longer brings. -->
+      <!-- The tests of 0.9.0 use the AWS SDK's Apache HttpClient 4 module, which langchain4j-bedrock no longer brings. -->
       <id>previous-release</id>
       <dependencies>
         <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId><version>2.57.12</version><scope>test</scope></dependency>
