@@ -1,8 +1,10 @@
 package io.raftoral.workflow.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
@@ -65,6 +67,13 @@ class WorkflowInteractionIT {
           sums.add(sum.get());
         }
         assertThat(sums).containsExactlyInAnyOrder(1, 2, 3);
+        // The updates can all be handled before the parent's first step starts the child.
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .pollDelay(Duration.ZERO)
+            .pollInterval(Duration.ofMillis(1))
+            .ignoreException(RefusedException.class)
+            .until(() -> client.describe(id + "-child").summary().run() > 0);
         client.cancel(id, "stop");
         assertThat(client.handle(id, String.class).result(Duration.ofMinutes(1)))
             .isEqualTo("compensated");
