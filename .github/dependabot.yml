@@ -14,10 +14,13 @@ updates:
     ignore:
       # Decision 0005.
       - dependency-name: "net.jqwik:*"
-      # Later versions break services that work today, for the reasons in pom.xml.
+      # Later versions can break services, for the reasons in pom.xml. Ignoring by update type still allows security updates.
       - dependency-name: "io.netty:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
       - dependency-name: "org.rocksdb:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
       - dependency-name: "software.amazon.awssdk:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
       # The build uses the oldest supported release lines of these (docs/compatibility.md).
       - dependency-name: "com.google.protobuf:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
