@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>21</java.version>
-    <version.raftoral>0.10.0</version.raftoral>
+    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
     <raftoral.root>${project.basedir}/../../..</raftoral.root>
   </properties>
 

@@ -13,7 +13,7 @@
     <!-- The simulator needs Java 25. -->
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <version.raftoral>0.10.0</version.raftoral>
+    <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
   </properties>
 
   <dependencies>
