@@ -23,6 +23,7 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,7 +86,7 @@ class RouteContractTest {
                     });
                 return context.receive("close", Integer.class);
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private static final ThreadLocal<String> TENANT = ThreadLocal.withInitial(() -> "nobody");
 

@@ -10,6 +10,7 @@ import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -141,7 +142,7 @@ public final class AssigningWorkflows implements AutoCloseable {
     return switch (api) {
       case ANNOTATED -> WorkflowType.of(CheckpointWorkflow.class, meter);
       case PLAIN -> CheckpointWorkflow.plain(meter);
-      case EDITION_1 -> type(active).withEdition(1);
+      case EDITION_1 -> type(active).withOldRules(OldRules.EDITION_1);
     };
   }
 

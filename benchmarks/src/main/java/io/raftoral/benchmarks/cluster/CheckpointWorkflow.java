@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
  * An endless edition 3 workflow that only makes checkpoints. Its input is the number of assignments
  * per commit, or {@link #SIDE_EFFECTS}. {@link #plain} is the same code on the plain API.
  */
-@DistributedWorkflow(name = AssigningWorkflows.TYPE, edition = 3)
+@DistributedWorkflow(name = AssigningWorkflows.TYPE)
 public class CheckpointWorkflow {
   /** The input that selects side effects instead of assignments. */
   public static final int SIDE_EFFECTS = 0;
@@ -76,12 +76,11 @@ public class CheckpointWorkflow {
 
   static WorkflowType<Integer, Integer> plain(Meter meter) {
     return WorkflowType.<Integer, Integer>of(
-            AssigningWorkflows.TYPE,
-            1,
-            Integer.class,
-            Integer.class,
-            (context, batch) -> runPlain(context, batch, meter))
-        .withEdition(3);
+        AssigningWorkflows.TYPE,
+        1,
+        Integer.class,
+        Integer.class,
+        (context, batch) -> runPlain(context, batch, meter));
   }
 
   private static int runPlain(WorkflowContext context, int batch, Meter meter) {

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ final class WatchesCommand extends InProcessCommand {
                   time.set(context.sideEffect("now", Long.class, _ -> System.nanoTime()).call());
                 }
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @Option(
       names = "--watches",

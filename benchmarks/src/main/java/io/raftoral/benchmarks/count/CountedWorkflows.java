@@ -11,6 +11,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.node.Measurements;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +44,7 @@ final class CountedWorkflows implements AutoCloseable {
               SampleOrder.class,
               SampleOrder.class,
               CountedWorkflows::runPlainOrder)
-          .withEdition(1);
+          .withOldRules(OldRules.EDITION_1);
 
   private final EngineCluster cluster;
   private final Map<Integer, SampleOrders> ordersBySize = new HashMap<>();

@@ -9,6 +9,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.CompletionToken;
 import java.time.Duration;
 import java.util.Collections;
@@ -54,7 +55,8 @@ enum GrowthCase {
   static final String NAME = "item";
 
   static final WorkflowType<Integer, Integer> CHILD =
-      WorkflowType.of("child", 1, Integer.class, Integer.class, GrowthCase::sleep).withEdition(2);
+      WorkflowType.of("child", 1, Integer.class, Integer.class, GrowthCase::sleep)
+          .withOldRules(OldRules.EDITION_2);
 
   private static final TaskType<Integer, Integer> TASK =
       TaskType.of(NAME, Integer.class, Integer.class).withRetry(RetryPolicy.NONE);

@@ -11,7 +11,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
  * The demo's workflow. Unlike {@link OrderFulfilment}, it fails if the order cannot be paid, so
  * that the console lists the run as failed and offers to restart it.
  */
-@DistributedWorkflow(name = "order", searchable = "customer", edition = 3)
+@DistributedWorkflow(name = "order", searchable = "customer")
 class DemoOrder extends OrderFulfilment {
   DemoOrder(Shop shop) {
     super(shop);

@@ -8,6 +8,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -90,8 +91,8 @@ class BlockedRunCommandsTest {
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(data)
-            .register(item.withEdition(2))
-            .register(batch.withEdition(2))
+            .register(item.withOldRules(OldRules.EDITION_2))
+            .register(batch.withOldRules(OldRules.EDITION_2))
             .register(order.withSuspendOn(List.of(NullPointerException.class)))
             .register(
                 WorkflowType.of(
@@ -112,7 +113,7 @@ class BlockedRunCommandsTest {
                                     })
                                 .thenWait()
                                 .call())
-                    .withEdition(2))
+                    .withOldRules(OldRules.EDITION_2))
             .start();
   }
 

@@ -38,8 +38,7 @@ class FailingCommandTest {
   private static final TaskType<String, String> RENDER =
       TaskType.of("render", String.class, String.class).withRetry(DAILY);
   private static final WorkflowType<String, String> ORDER =
-      WorkflowType.of("order", 1, String.class, String.class, FailingCommandTest::order)
-          .withEdition(3);
+      WorkflowType.of("order", 1, String.class, String.class, FailingCommandTest::order);
 
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private RaftoralNode node;

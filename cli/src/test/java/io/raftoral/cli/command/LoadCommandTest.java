@@ -54,32 +54,31 @@ class LoadCommandTest {
   /** Fails for a negative input, and waits for a signal if the input is 100 or more. */
   private final WorkflowType<Integer, Integer> job =
       WorkflowType.<Integer, Integer>of(
-              "job",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, input) -> {
-                if (input < 0) {
-                  throw new IllegalArgumentException("negative");
-                }
-                if (input == LIMITED) {
-                  context
-                      .sideEffect("limited", Boolean.class, _ -> true)
-                      .withLimit(QueueEntry.in("slow"))
-                      .withTimeout(DEADLINE)
-                      .call();
-                }
-                if (input >= 100) {
-                  String id = context.workflowId();
-                  context
-                      .sideEffect("announce", Boolean.class, _ -> waiting(input).add(id))
-                      .withTimeout(DEADLINE)
-                      .call();
-                  context.receive("end", Boolean.class);
-                }
-                return input;
-              })
-          .withEdition(3);
+          "job",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, input) -> {
+            if (input < 0) {
+              throw new IllegalArgumentException("negative");
+            }
+            if (input == LIMITED) {
+              context
+                  .sideEffect("limited", Boolean.class, _ -> true)
+                  .withLimit(QueueEntry.in("slow"))
+                  .withTimeout(DEADLINE)
+                  .call();
+            }
+            if (input >= 100) {
+              String id = context.workflowId();
+              context
+                  .sideEffect("announce", Boolean.class, _ -> waiting(input).add(id))
+                  .withTimeout(DEADLINE)
+                  .call();
+              context.receive("end", Boolean.class);
+            }
+            return input;
+          });
 
   private Set<String> waiting(int input) {
     return waiting.computeIfAbsent(input, _ -> ConcurrentHashMap.newKeySet());

@@ -14,6 +14,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import io.raftoral.workflow.node.Measurements;
@@ -93,7 +94,7 @@ class MonitoringTest {
                           })
                       .withDelivery(Delivery.AT_MOST_ONCE)
                       .call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir private Path directory;
 

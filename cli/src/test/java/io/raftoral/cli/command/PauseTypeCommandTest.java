@@ -20,16 +20,15 @@ class PauseTypeCommandTest {
   private final AtomicInteger charges = new AtomicInteger();
   private final WorkflowType<String, Integer> order =
       WorkflowType.of(
-              "order",
-              1,
-              String.class,
-              Integer.class,
-              (context, _) ->
-                  context
-                      .sideEffect("charge", Integer.class, _ -> charges.incrementAndGet())
-                      .withTimeout(Duration.ofMinutes(1))
-                      .call())
-          .withEdition(3);
+          "order",
+          1,
+          String.class,
+          Integer.class,
+          (context, _) ->
+              context
+                  .sideEffect("charge", Integer.class, _ -> charges.incrementAndGet())
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call());
 
   @Test
   void aPauseIsShownUntilItsHeldStepsHaveStarted(@TempDir Path data) {

@@ -15,12 +15,12 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ class RecoveryCommandsTest {
                 context.replicated("key", String.class, "").set(key);
                 return context.receive("end", String.class);
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir private Path directory;
 
@@ -60,10 +60,11 @@ class RecoveryCommandsTest {
 
   private final WorkflowType<String, String> parallel =
       WorkflowType.of("parallel", 1, String.class, String.class, this::fork)
-          .withScheduling(Scheduling.THREADS);
+          .withOldRules(OldRules.THREADS);
 
   private final WorkflowType<String, String> order =
-      WorkflowType.of("order", 1, String.class, String.class, this::order).withEdition(2);
+      WorkflowType.of("order", 1, String.class, String.class, this::order)
+          .withOldRules(OldRules.EDITION_2);
 
   private String order(WorkflowContext context, String id) {
     var state = context.replicated("state", String.class, "");
@@ -81,7 +82,8 @@ class RecoveryCommandsTest {
   }
 
   private final WorkflowType<String, String> payment =
-      WorkflowType.of("payment", 1, String.class, String.class, this::pay).withEdition(2);
+      WorkflowType.of("payment", 1, String.class, String.class, this::pay)
+          .withOldRules(OldRules.EDITION_2);
 
   private String pay(WorkflowContext context, String id) {
     if (id.equals("parent")) {

@@ -13,7 +13,7 @@ import java.time.Duration;
  * Charges an order once, and refunds it if the run is cancelled. This needs a service that can
  * refund by order, which few providers can: to call one, copy the package {@code payments} instead.
  */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Checkout {
   private final Payments payments;

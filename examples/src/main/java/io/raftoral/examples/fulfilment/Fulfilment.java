@@ -15,7 +15,7 @@ import java.time.Duration;
  * Charges a card, waits three days for another card if it is declined, and ships the order in a
  * child workflow. A failure or a cancellation undoes both. docs/workflows.md explains the class.
  */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Fulfilment {
   public record Order(String id, int cents, String card, String address) {}

@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 
 /** The child workflow of {@link Fulfilment}. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 public class Shipment {
   private final Shop shop;
 

@@ -54,12 +54,11 @@ public final class Errand {
   /** Returns the workflow type, whose side effects call {@code ledger}. */
   public static WorkflowType<Request, Answer> type(Ledger ledger) {
     return WorkflowType.of(
-            TYPE,
-            1,
-            Request.class,
-            Answer.class,
-            (workflow, request) -> run(workflow, request, ledger))
-        .withEdition(3);
+        TYPE,
+        1,
+        Request.class,
+        Answer.class,
+        (workflow, request) -> run(workflow, request, ledger));
   }
 
   private static Answer run(WorkflowContext workflow, Request request, Ledger ledger) {

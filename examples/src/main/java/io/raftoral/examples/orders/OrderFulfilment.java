@@ -18,7 +18,6 @@ import java.util.List;
  * the run is cancelled, all its steps are undone.
  */
 @DistributedWorkflow(
-    edition = 3,
     name = OrderFulfilment.TYPE,
     searchable = {"customer", "amountCents"})
 @SideEffectDefaults(timeout = "10s")

@@ -12,7 +12,7 @@ import java.time.Duration;
  * Charges an order once, and undoes the payment if the run fails or is cancelled. The payment is
  * created before it is confirmed, so that the compensation has an ID to act on.
  */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 @SideEffectDefaults(timeout = "10s")
 public class CardCheckout {
   private final Payments payments;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Runs the deployment of docs/testing.md. */
 class FulfilmentDeploymentTest {
   /** The previous release, which accepted only one other card and did not ship. */
-  @DistributedWorkflow(name = "Fulfilment", edition = 3)
+  @DistributedWorkflow(name = "Fulfilment")
   static class FulfilmentBefore {
     private final Shop shop;
     @Replicated private String card = "";

@@ -25,7 +25,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public class Sale {
     private final Payments payments;
 
@@ -38,7 +38,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Transfer {
     private final Bank bank;
 
@@ -62,7 +62,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Payment {
     private final Bank bank;
 

@@ -51,7 +51,7 @@ class CallingServicesTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Notice {
     private final Mail mail;
 
@@ -74,7 +74,7 @@ class CallingServicesTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class VerifiedNotice {
     private final Mail mail;
 
@@ -105,24 +105,23 @@ class CallingServicesTest {
   @SuppressWarnings("NullAway") // the value of Void is null
   private WorkflowType<Void, Void> original() {
     return WorkflowType.of(
-            "letter",
-            1,
-            Void.class,
-            Void.class,
-            (ctx, _) ->
-                ctx.sideEffect(
-                        "send",
-                        Void.class,
-                        _ -> {
-                          mail.send("old request");
-                          return null;
-                        })
-                    .withTimeout(Duration.ofSeconds(10))
-                    .call())
-        .withEdition(3);
+        "letter",
+        1,
+        Void.class,
+        Void.class,
+        (ctx, _) ->
+            ctx.sideEffect(
+                    "send",
+                    Void.class,
+                    _ -> {
+                      mail.send("old request");
+                      return null;
+                    })
+                .withTimeout(Duration.ofSeconds(10))
+                .call());
   }
 
-  @DistributedWorkflow(name = "letter", edition = 3)
+  @DistributedWorkflow(name = "letter")
   static class Changed {
     private final Mail mail;
 

@@ -25,9 +25,7 @@ abstract class DeploymentsPage {
         .assertCompatible();
   }
 
-  @DistributedWorkflow(
-      edition = 3,
-      suspendOn = {NullPointerException.class, ClassCastException.class})
+  @DistributedWorkflow(suspendOn = {NullPointerException.class, ClassCastException.class})
   static class Screening {
     public void run() {
       if (!Workflow.nextEffectIs("charge")) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** The voucher of docs/messages.md, and the computed field of docs/values.md. */
 class GuardsTest {
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Voucher {
     private final Bank bank;
     @Replicated private String holder = "";
@@ -107,7 +107,7 @@ class GuardsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class PricedOrder {
     public long run(Line line) {
       return line.total();

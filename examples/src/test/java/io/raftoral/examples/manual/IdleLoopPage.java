@@ -9,7 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /** The idle loop of docs/messages.md. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 class IdleLoopPage {
   private final Queue<String> work = new ArrayDeque<>();
 

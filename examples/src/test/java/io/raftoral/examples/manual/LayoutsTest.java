@@ -37,7 +37,7 @@ class LayoutsTest {
           .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(100)));
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Invoicing {
     private boolean approved;
 

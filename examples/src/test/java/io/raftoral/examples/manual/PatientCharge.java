@@ -12,7 +12,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.util.UUID;
 
 /** The examples of a short key and a waiting step in docs/side-effects.md. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 class PatientCharge {
   private final Bank bank;
 

@@ -26,7 +26,7 @@ interface QueuesPage {
     client.with(options).start(Checkout::run, "order-42", order);
   }
 
-  @DistributedWorkflow(name = "QueuedCheckout", edition = 3)
+  @DistributedWorkflow(name = "QueuedCheckout")
   class Checkout {
     private final Bank bank;
 

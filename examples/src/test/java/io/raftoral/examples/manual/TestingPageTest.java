@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs the examples of docs/testing.md that do not use {@code Fulfilment}. */
 class TestingPageTest {
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Loyalty {
     public void run() {
       Workflow.await(() -> false);

@@ -25,7 +25,7 @@ interface WorkersPage {
       TaskType.of("render", Order.class, Pdf.class)
           .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Invoice {
     public Pdf run(Order order) {
       Pdf pdf = Workflow.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();

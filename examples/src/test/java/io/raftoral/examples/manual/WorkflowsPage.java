@@ -66,21 +66,21 @@ interface WorkflowsPage {
     void commitSync();
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Part {
     public String run(int number) {
       return "part " + number;
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Report {
     public String run(String region) {
       return region;
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Reminders {
     @Replicated private int sent;
     @Replicated private boolean stopped;
@@ -149,14 +149,14 @@ interface WorkflowsPage {
     return copy(source, from, Workflow.progress()::report);
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Dispatch {
     public void run(String orderId, Parcel parcel) {
       Workflow.find(Checkout.class, orderId).signal(Checkout::shipped, parcel);
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Basket {
     @Replicated private int items;
 
@@ -177,7 +177,7 @@ interface WorkflowsPage {
     return items;
   }
 
-  @DistributedWorkflow(name = "ShippedCheckout", edition = 3)
+  @DistributedWorkflow(name = "ShippedCheckout")
   class Checkout {
     @Replicated private String parcelId = "";
 
@@ -240,9 +240,7 @@ interface WorkflowsPage {
             .where("status", Comparison.NOT_EQUAL, "\"paid\""));
   }
 
-  @DistributedWorkflow(
-      edition = 3,
-      searchable = {"customer", "cents", "tenant"})
+  @DistributedWorkflow(searchable = {"customer", "cents", "tenant"})
   class Purchase {
     @Replicated private String customer = "";
 

@@ -11,12 +11,7 @@ final class PlainCheckout {
 
   static WorkflowType<Order, String> type(Payments payments) {
     return WorkflowType.of(
-            "checkout",
-            1,
-            Order.class,
-            String.class,
-            (ctx, order) -> checkout(ctx, order, payments))
-        .withEdition(3);
+        "checkout", 1, Order.class, String.class, (ctx, order) -> checkout(ctx, order, payments));
   }
 
   static String checkout(WorkflowContext ctx, Order order, Payments payments) {

@@ -6,6 +6,7 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -56,7 +57,7 @@ public record TenantBudget(
                     ? context.continueAsNew(new Account(spent.get(), account.until()))
                     : spent.get();
               })
-          .withEdition(1);
+          .withOldRules(OldRules.EDITION_1);
 
   private static final String SPENT = "spent";
   private static final String ADD = "add";

@@ -6,6 +6,7 @@ import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
@@ -39,7 +40,10 @@ class AnswerStreamBranchesTest {
     var type =
         WorkflowType.<String, String>of(
             "agent", 1, String.class, String.class, (context, _) -> code.apply(context));
-    return scheduling == Scheduling.THREADS ? type.withScheduling(scheduling) : type.withEdition(2);
+    return scheduling == Scheduling.THREADS
+        ? type.withOldRules(
+            scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1)
+        : type.withOldRules(OldRules.EDITION_2);
   }
 
   private static Iterator<String> texts(VirtualCluster cluster) {

@@ -13,6 +13,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -54,7 +55,7 @@ class AnswerStreamTest {
                         .getFirst()
                         .text();
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   /** Continues as new after each model response. */
   private final WorkflowType<Integer, Integer> counter =
@@ -70,7 +71,7 @@ class AnswerStreamTest {
                 var _ = CALLS.ask(List.of(), () -> answer(remainingCalls + "x".repeat(700_000)));
                 return context.continueAsNew(remainingCalls - 1);
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private static ModelAnswer answer(String text) {
     return new ModelAnswer(
@@ -150,7 +151,7 @@ class AnswerStreamTest {
                 (context, text) ->
                     String.valueOf(
                         CALLS.ask(List.of(), () -> answer(text)).messages().getFirst().text()))
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     PayloadStore store = PayloadStore.of(ObjectStore.directory(directory)).withThresholdBytes(1024);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).payloadStore(store).open()) {
       String text = cluster.start(type, "a", "x".repeat(2_000)).result();
@@ -172,7 +173,7 @@ class AnswerStreamTest {
                   context.sleep(Duration.ofHours(1));
                   return turn == 4 ? turn : context.continueAsNew(turn + 1);
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "a", 1);
       cluster.advance(Duration.ofMinutes(1));

@@ -15,6 +15,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +58,7 @@ class BudgetTest {
                 }
                 return "done";
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   /** Calls the model once, then continues as new. */
   private final WorkflowType<Integer, String> talk =
@@ -76,7 +77,7 @@ class BudgetTest {
                 }
                 return context.continueAsNew(question + 1);
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   /** Calls the model repeatedly within one side effect. */
   private final WorkflowType<String, String> batch =
@@ -98,7 +99,7 @@ class BudgetTest {
                   return batchResult + ", and none more";
                 }
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @RegisterExtension
   final SimulatedCluster cluster =

@@ -9,6 +9,7 @@ import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +89,7 @@ class MediaFaultsTest {
                         List.of(),
                         () -> answer(String.valueOf(calls.media().restored(image).length()))));
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   /** Stores a string of the input's length in chat memory, and returns the stored length. */
   private final WorkflowType<Integer, Integer> keeper =
@@ -99,7 +100,7 @@ class MediaFaultsTest {
               Integer.class,
               (context, chars) ->
                   calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @RegisterExtension
   final SimulatedCluster cluster =
@@ -254,7 +255,7 @@ class MediaFaultsTest {
                     withShortTimeout
                         .keep(".".repeat(chars), (text, change) -> change.apply(text))
                         .length())
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (VirtualCluster singleNode = SimulatedCluster.of(1).register(type).open()) {
       assertThat(singleNode.start(type, "k", 70_000).result()).isEqualTo(70_000);
     }

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,7 +51,7 @@ class MissingUsageTest {
               ModelAnswer.class,
               String.class,
               (context, answer) -> calls.ask(List.of(), () -> answer).model())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private RaftoralNode node;
   private int runs;

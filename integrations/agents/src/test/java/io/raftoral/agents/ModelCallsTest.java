@@ -9,6 +9,7 @@ import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -69,7 +70,10 @@ class ModelCallsTest {
 
   ModelCallsTest(int edition) {
     cluster =
-        SimulatedCluster.of(3).register(agent.withEdition(edition)).reset(calls::clear).build();
+        SimulatedCluster.of(3)
+            .register(agent.withOldRules(OldRules.ofEdition(edition)))
+            .reset(calls::clear)
+            .build();
   }
 
   private ModelAnswer callModel(String text) {

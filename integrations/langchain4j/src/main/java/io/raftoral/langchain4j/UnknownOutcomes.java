@@ -11,8 +11,8 @@ import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.weave.RunOfFormat;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ final class UnknownOutcomes {
       }
     } catch (MediaException | OutcomeUnknownException lost) {
       if (Workflow.context() instanceof RunOfFormat run
-          && run.has(RunFeature.REJECTED_TOOL_REPETITIONS)) {
+          && run.has(RecordedRule.REJECTED_TOOL_REPETITIONS)) {
         RUNS.computeIfAbsent(run, any -> new CopyOnWriteArrayList<>())
             .add(new Failure(call, String.valueOf(shown.getMessage()), lost));
       }

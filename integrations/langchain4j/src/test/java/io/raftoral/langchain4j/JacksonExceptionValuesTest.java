@@ -27,7 +27,7 @@ class JacksonExceptionValuesTest {
     var thrown =
         (JsonMappingException)
             catchException(() -> new ObjectMapper().readValue(output, Point.class));
-    Payloads codec = Payloads.of(8).inEdition(2);
+    Payloads codec = Payloads.of(8).rejectingLoss();
     for (Err value : List.of(new Err(thrown), new Err(new RuntimeException(thrown)))) {
       byte[] json = codec.encodeStable("it", Err.class, value);
       for (Payloads reader : List.of(codec, codec.trusted(), Payloads.of(7).trusted())) {

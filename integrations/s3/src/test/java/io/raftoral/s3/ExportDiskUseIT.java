@@ -6,6 +6,7 @@ import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,7 @@ class ExportDiskUseIT {
                       .sideEffect("fetch", byte[].class, _ -> incompressible(seed))
                       .call()
                       .length)
-          .withEdition(1);
+          .withOldRules(OldRules.EDITION_1);
 
   private static byte[] incompressible(int seed) {
     byte[] bytes = new byte[VALUE_BYTES];

@@ -17,6 +17,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.export.JdbcExporter;
 import java.io.IOException;
@@ -60,7 +61,7 @@ class ExportOperationsIT {
                 }
                 return input.equals("wait") ? context.receive("go", String.class) : input;
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
   @TempDir private Path directory;
 
   /** Returns the manual's SQL statement that begins with these words. */

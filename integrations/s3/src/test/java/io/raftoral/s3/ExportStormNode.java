@@ -3,6 +3,7 @@ package io.raftoral.s3;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.export.JsonLinesExporter;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,7 +26,7 @@ final class ExportStormNode {
                 }
                 return context.sideEffect("charge", Integer.class, _ -> number).call();
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   static final WorkflowType<String, String> DOCUMENT =
       WorkflowType.of(
@@ -35,7 +36,7 @@ final class ExportStormNode {
               String.class,
               (context, text) ->
                   context.sideEffect("convert", String.class, _ -> text.replace('a', 'b')).call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private ExportStormNode() {}
 

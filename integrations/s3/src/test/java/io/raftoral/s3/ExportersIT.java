@@ -16,6 +16,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Replayer;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.export.JsonLinesExporter;
 import io.raftoral.workflow.payload.ValueReference;
 import java.nio.file.Files;
@@ -52,9 +53,10 @@ class ExportersIT {
                 }
                 return context.sideEffect("copy", String.class, _ -> text).call();
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
   private static final WorkflowType<Double, String> NUMBER =
-      WorkflowType.of("number", 1, Double.class, String.class, (_, _) -> "").withEdition(2);
+      WorkflowType.of("number", 1, Double.class, String.class, (_, _) -> "")
+          .withOldRules(OldRules.EDITION_2);
 
   @AutoClose private static final DatabaseServer POSTGRES = DatabaseServer.postgres();
 

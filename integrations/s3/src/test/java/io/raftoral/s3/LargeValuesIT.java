@@ -14,6 +14,7 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -107,7 +108,7 @@ class LargeValuesIT {
               Document rendered = context.task(RENDER, appendix).call();
               return Document.from(input, scanned, appendix, rendered);
             })
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   /** A node or the worker. Arguments: name, directory, S3 endpoint, node addresses, owners. */

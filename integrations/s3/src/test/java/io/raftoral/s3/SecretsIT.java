@@ -26,6 +26,7 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.export.JsonLinesExporter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -97,7 +98,8 @@ class SecretsIT {
   private S3ObjectStore bucket;
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2);
+    return WorkflowType.of(name, 1, String.class, String.class, code)
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private static String secret(int bytes) {

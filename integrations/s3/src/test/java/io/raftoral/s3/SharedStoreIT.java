@@ -22,6 +22,7 @@ import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,7 +78,7 @@ class SharedStoreIT {
                         .call();
                 return made.equals(context.task(RENDER, "").call()) ? signal : "altered";
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
   private @Nullable ValueCodec codec;
 
   @BeforeEach

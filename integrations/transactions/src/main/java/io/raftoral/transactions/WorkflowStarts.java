@@ -161,7 +161,7 @@ public abstract class WorkflowStarts {
   private static String json(String id, WorkflowType<?, ?> type, @Nullable Object input) {
     return Payloads.text(
         Payloads.ofRequests()
-            .inEdition(type.edition())
+            .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input));
   }
 

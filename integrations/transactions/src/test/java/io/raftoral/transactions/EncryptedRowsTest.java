@@ -10,6 +10,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,7 @@ class EncryptedRowsTest {
                           .call();
                   return signalValue + stepResult;
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
           transactions

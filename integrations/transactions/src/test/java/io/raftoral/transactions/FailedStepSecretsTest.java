@@ -42,20 +42,17 @@ class FailedStepSecretsTest {
     Transactions transactions = Transactions.of(database).withPatience(Duration.ZERO);
     WorkflowType<String, String> type =
         WorkflowType.of(
-                "order",
-                1,
-                String.class,
-                String.class,
-                (context, _) ->
-                    context
-                        .sideEffect(
-                            "store",
-                            String.class,
-                            _ -> transactions.once(String.class, _ -> "stored"))
-                        .withTimeout(Duration.ofMinutes(1))
-                        .withRetry(RetryPolicy.NONE)
-                        .call())
-            .withEdition(3);
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context
+                    .sideEffect(
+                        "store", String.class, _ -> transactions.once(String.class, _ -> "stored"))
+                    .withTimeout(Duration.ofMinutes(1))
+                    .withRetry(RetryPolicy.NONE)
+                    .call());
 
     try (VirtualCluster cluster = SimulatedCluster.of(1).register(type).build()) {
       cluster.open();

@@ -45,7 +45,7 @@ class ManualCheckoutTest {
 
   /** Holds the class as the page shows it. */
   interface Page {
-    @DistributedWorkflow(edition = 3)
+    @DistributedWorkflow
     public class Checkout {
       private final Transactions transactions;
 

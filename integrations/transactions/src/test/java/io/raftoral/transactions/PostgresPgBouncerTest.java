@@ -9,6 +9,7 @@ import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -142,7 +143,7 @@ class PostgresPgBouncerTest {
       throws SQLException {
     WorkflowType<Integer, Integer> echo =
         WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number)
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     AtomicInteger polls = new AtomicInteger();
     try (RaftoralNode node =
             Raftoral.node("n1")

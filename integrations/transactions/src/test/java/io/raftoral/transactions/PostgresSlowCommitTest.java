@@ -12,6 +12,7 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -72,7 +73,7 @@ class PostgresSlowCommitTest {
                   return context.shielded(() -> count(context, variant));
                 }
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private final WorkflowType<String, String> timed =
       WorkflowType.of(
@@ -81,7 +82,7 @@ class PostgresSlowCommitTest {
               String.class,
               String.class,
               (context, id) -> book(context, id).withTimeout(Duration.ofMillis(1_500)).call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private RaftoralNode node;
 

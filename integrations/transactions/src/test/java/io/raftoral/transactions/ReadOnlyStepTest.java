@@ -16,7 +16,7 @@ class ReadOnlyStepTest {
   private final Database database = new Database(H2OnceTest.database("readOnly"));
   private final Transactions transactions = Transactions.of(database.source());
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Lookup {
     private final Transactions transactions;
 
@@ -45,21 +45,18 @@ class ReadOnlyStepTest {
     transactions.createTables();
     var type =
         WorkflowType.of(
-                "lookup",
-                1,
-                String.class,
-                String.class,
-                (context, _) ->
-                    context
-                        .sideEffect(
-                            "find",
-                            String.class,
-                            _ -> transactions.once(String.class, _ -> "found"))
-                        .withTimeout(Duration.ofSeconds(10))
-                        .withRetry(RetryPolicy.NONE)
-                        .readOnly()
-                        .call())
-            .withEdition(3);
+            "lookup",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context
+                    .sideEffect(
+                        "find", String.class, _ -> transactions.once(String.class, _ -> "found"))
+                    .withTimeout(Duration.ofSeconds(10))
+                    .withRetry(RetryPolicy.NONE)
+                    .readOnly()
+                    .call());
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       assertThatThrownBy(cluster.start(type, "w", "")::result)
           .hasMessageContaining("is readOnly, but once(…) commits a transaction");

@@ -17,6 +17,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,7 +61,7 @@ class RenamedStepResultTest {
                         .sideEffect("book", String.class, _ -> step.call())
                         .withRetry(RetryPolicy.exponential(2, Duration.ofDays(1)))
                         .call())
-            .withEdition(2));
+            .withOldRules(OldRules.EDITION_2));
   }
 
   private RaftoralNode start(WorkflowType<String, String> type) {
@@ -178,7 +179,7 @@ class RenamedStepResultTest {
                 step ->
                     (verifies ? step.withVerify(_ -> Verified.happened(readStored())) : step)
                         .withDelivery(delivery))
-            .withScheduling(scheduling);
+            .withOldRules(scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1);
     try (RaftoralNode node = start(type)) {
       node.client().start(type, "b", "");
       var run =
@@ -211,7 +212,8 @@ class RenamedStepResultTest {
             return "looked up";
           }
         };
-    var type = booking(new ConnectException(), retry, step -> step).withEdition(2);
+    var type =
+        booking(new ConnectException(), retry, step -> step).withOldRules(OldRules.EDITION_2);
     try (RaftoralNode node = start(type)) {
       assertThat(node.client().start(type, "b", "").result()).isEqualTo("looked up");
     }

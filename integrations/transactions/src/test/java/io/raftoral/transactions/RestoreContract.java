@@ -16,6 +16,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ProtocolRecovery;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +45,8 @@ abstract class RestoreContract {
   private final AtomicInteger failingBookings = new AtomicInteger();
 
   private final WorkflowType<Integer, Integer> payment =
-      WorkflowType.of("payment", 1, Integer.class, Integer.class, this::book).withEdition(2);
+      WorkflowType.of("payment", 1, Integer.class, Integer.class, this::book)
+          .withOldRules(OldRules.EDITION_2);
 
   /** Books positive amounts itself and negative ones in a child, until it receives 0. */
   private final WorkflowType<Integer, Integer> account =
@@ -71,7 +73,7 @@ abstract class RestoreContract {
                 }
                 return balance;
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private Path directory;
   private Database database;

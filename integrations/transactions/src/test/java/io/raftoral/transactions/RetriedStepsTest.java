@@ -7,6 +7,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,7 +51,7 @@ class RetriedStepsTest {
                           })
                       .call();
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

@@ -8,6 +8,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -38,7 +39,7 @@ abstract class SharedTablesContract {
 
   private final WorkflowType<Integer, Integer> echo =
       WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number)
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
   private final WorkflowType<Integer, Integer> step =
       WorkflowType.of(
               "step",
@@ -53,7 +54,7 @@ abstract class SharedTablesContract {
                           effect ->
                               Transactions.of(source()).once(Integer.class, connection -> number))
                       .call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private final List<RaftoralNode> nodes = new ArrayList<>();
   private RaftoralClient shop;

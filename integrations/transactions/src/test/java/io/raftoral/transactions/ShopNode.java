@@ -6,6 +6,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -64,7 +65,7 @@ final class ShopNode {
               }
               return paid;
             })
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private static int write(@Nullable Transactions transactions, String table, Order order) {

@@ -8,6 +8,7 @@ import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,7 +57,10 @@ class SimulatedOnceTest {
 
   SimulatedOnceTest(int edition) {
     cluster =
-        SimulatedCluster.of(3).register(checkout.withEdition(edition)).reset(this::clear).build();
+        SimulatedCluster.of(3)
+            .register(checkout.withOldRules(OldRules.ofEdition(edition)))
+            .reset(this::clear)
+            .build();
   }
 
   private void clear() {

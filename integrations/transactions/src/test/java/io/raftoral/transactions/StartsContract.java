@@ -29,6 +29,7 @@ import io.raftoral.workflow.access.AccessRole;
 import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Payloads;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -80,7 +81,7 @@ abstract class StartsContract {
 
   private static final WorkflowType<Integer, Integer> DOUBLE =
       WorkflowType.of("double", 1, Integer.class, Integer.class, (context, number) -> 2 * number)
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private static final WorkflowType<String, String> AWAITS_SIGNAL =
       WorkflowType.of(
@@ -89,7 +90,7 @@ abstract class StartsContract {
               String.class,
               String.class,
               (context, text) -> text + context.receive("word", String.class))
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   /** Returns the numbers that it has received before a negative one. */
   private static final WorkflowType<String, String> COLLECT =
@@ -107,7 +108,7 @@ abstract class StartsContract {
                 }
                 return numbers.toString();
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   /** The instance that the workflows' steps use. */
   private @Nullable Transactions stepTransactions;
@@ -136,7 +137,7 @@ abstract class StartsContract {
                 }
                 return sum;
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private RaftoralNode node;
   private RaftoralClient client;

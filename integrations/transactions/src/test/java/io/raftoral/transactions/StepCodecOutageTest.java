@@ -12,6 +12,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -34,7 +35,7 @@ class StepCodecOutageTest {
       AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
   private static final WorkflowType<String, String> OTHER_WORKFLOW =
       WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input)
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir private Path directory;
   private final AtomicInteger encodeFailures = new AtomicInteger();
@@ -113,7 +114,7 @@ class StepCodecOutageTest {
                         .withRetry(RetryPolicy.exponential(maxAttempts, Duration.ofMillis(1)))
                         .withTimeout(timeout)
                         .call())
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

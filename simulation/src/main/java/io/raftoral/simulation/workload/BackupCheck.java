@@ -11,6 +11,7 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
@@ -98,7 +99,12 @@ final class BackupCheck {
         EngineConfig.of("sim", "replay", 1).withEnvelopes(values.withoutOutages());
     WorkflowEngine engine =
         new WorkflowEngine(
-            config, List.of(type.withEdition(edition)), store, runtime, NodeListener.NONE, _ -> 1);
+            config,
+            List.of(type.withOldRules(OldRules.ofEdition(edition))),
+            store,
+            runtime,
+            NodeListener.NONE,
+            _ -> 1);
     engine.setOrigin("backup");
     watches.checkRestored(engine);
     JournalReplays replays = engine.bindForReplay();

@@ -7,6 +7,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.net.ConnectException;
 import java.util.List;
 
@@ -42,7 +43,7 @@ final class DeployedPrograms {
 
   static List<WorkflowType<?, ?>> build(boolean isNew, int edition, Observer observer) {
     return types(isNew, observer).stream()
-        .<WorkflowType<?, ?>>map(type -> type.withEdition(edition))
+        .<WorkflowType<?, ?>>map(type -> type.withOldRules(OldRules.ofEdition(edition)))
         .toList();
   }
 

@@ -40,7 +40,7 @@ final class EditionRules {
     for (WorkflowType<?, ?> type : types) {
       declared
           .computeIfAbsent(new TypeVersion(type.name(), type.version()), _ -> new HashSet<>())
-          .add(type.edition());
+          .add(type.oldRules().edition());
     }
     return types;
   }

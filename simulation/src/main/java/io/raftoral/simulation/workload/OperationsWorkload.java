@@ -23,6 +23,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.request.EngineRequests;
@@ -482,7 +483,7 @@ public final class OperationsWorkload implements EngineWorkload {
               return values.pad(effect.idempotencyKey());
             },
             divergences::shouldDiverge);
-    return reference.editions().register(List.of(type.withEdition(edition)));
+    return reference.editions().register(List.of(type.withOldRules(OldRules.ofEdition(edition))));
   }
 
   @Override

@@ -26,6 +26,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
@@ -603,7 +604,11 @@ public final class RandomWorkflows implements EngineWorkload {
     int edition = upgrade.edition(node);
     for (WorkflowType<?, ?> type : programTypes(node, runtime, edition)) {
       if (type.name().equals(Program.TYPE)) {
-        types.add(edition > 1 ? type.withEdition(edition) : type.withScheduling(scheduling));
+        types.add(
+            edition > 1
+                ? type.withOldRules(OldRules.ofEdition(edition))
+                : type.withOldRules(
+                    scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
       } else {
         types.add(type);
       }

@@ -10,9 +10,9 @@ import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
@@ -68,8 +68,10 @@ final class SharedStateWorkload {
             new SharedStateProgram(context, environment, new StepOptions(edition), input).run();
     WorkflowType<Long, Long> first = WorkflowType.of(TYPE, 1, Long.class, Long.class, code);
     return List.of(
-        edition > 1 ? first.withEdition(edition) : first.withScheduling(Scheduling.COOPERATIVE),
-        WorkflowType.of(TYPE, 2, Long.class, Long.class, code).withScheduling(Scheduling.THREADS));
+        edition > 1
+            ? first.withOldRules(OldRules.ofEdition(edition))
+            : first.withOldRules(OldRules.EDITION_1),
+        WorkflowType.of(TYPE, 2, Long.class, Long.class, code).withOldRules(OldRules.THREADS));
   }
 
   void start(long withinMs) {

@@ -15,6 +15,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Holder;
@@ -208,7 +209,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
           WorkflowType.of("render", 1, Long.class, Long.class, (_, input) -> input)
               .withRunsOn(LABEL));
     }
-    types.replaceAll(type -> type.withEdition(plan.workload().edition()));
+    types.replaceAll(type -> type.withOldRules(OldRules.ofEdition(plan.workload().edition())));
     return reference.editions().register(types);
   }
 

@@ -17,8 +17,8 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunLimits;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -256,8 +256,8 @@ public final class WakeupWorkload implements EngineWorkload {
         .register(
             List.of(
                 edition > 1
-                    ? type.withEdition(edition)
-                    : type.withScheduling(Scheduling.COOPERATIVE)));
+                    ? type.withOldRules(OldRules.ofEdition(edition))
+                    : type.withOldRules(OldRules.EDITION_1)));
   }
 
   @Override

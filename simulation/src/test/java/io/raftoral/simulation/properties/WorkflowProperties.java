@@ -10,6 +10,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -81,7 +82,7 @@ class WorkflowProperties {
               }
               return unknown.get();
             })
-        .withEdition(edition);
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)

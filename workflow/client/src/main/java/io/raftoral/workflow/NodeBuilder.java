@@ -1,7 +1,6 @@
 package io.raftoral.workflow;
 
 import io.raftoral.raft.BootstrapPolicy;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.lang.reflect.Constructor;
@@ -38,7 +37,7 @@ public final class NodeBuilder {
   private @Nullable SortedMap<String, HostPort> peers;
   private List<HostPort> join = List.of();
   private SortedMap<String, HostPort> addressOverrides = new TreeMap<>();
-  private @Nullable BootstrapPolicy bootstrap;
+  private BootstrapPolicy bootstrap = BootstrapPolicy.ALL;
   private @Nullable Duration bootstrapWait;
   private @Nullable Path dataDir;
   private @Nullable TlsSource tls;
@@ -775,17 +774,11 @@ public final class NodeBuilder {
                 safeMode,
                 avoidSlowNodes,
                 replayCheck,
-                bootstrap != null ? bootstrap : defaultBootstrap(),
+                bootstrap,
                 bootstrapWait,
                 addressOverrides));
     startedNode = node;
     return node;
-  }
-
-  private BootstrapPolicy defaultBootstrap() {
-    return types.stream().anyMatch(type -> EditionFeature.UNANIMOUS_BOOTSTRAP.isIn(type.edition()))
-        ? BootstrapPolicy.ALL
-        : BootstrapPolicy.MAJORITY;
   }
 
   private RaftoralNode start(NodeSettings settings) {

@@ -1,7 +1,6 @@
 package io.raftoral.workflow;
 
 import io.raftoral.workflow.RestartAncestors.Parent;
-import io.raftoral.workflow.base.EditionFeature;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -10,8 +9,7 @@ import java.util.Set;
 
 /**
  * Refuses to retry a step while an ancestor that has received the run's failure is open, and
- * explains how to finish the work instead (decision 0097). That ancestor's edition counts, because
- * it is its code that may repeat the work.
+ * explains how to finish the work instead (decision 0097).
  */
 final class OpenAncestors {
   /** The activities that a termination and a restart only postpone. */
@@ -39,16 +37,13 @@ final class OpenAncestors {
       }
       RunSummary receiver = parent.run().summary();
       if (isOpen(client, receiver)) {
-        return EditionFeature.FINAL_CHILD_FAILURES.isIn(
-                client.edition(receiver.workflowId(), receiver.run()))
-            ? Optional.of(
-                "its "
-                    + (visited.size() == 1 ? "parent" : "ancestor")
-                    + " \""
-                    + receiver.workflowId()
-                    + "\" has received the failure and is still open, so it may repeat the work. "
-                    + advice(client, parent, id, received, mayRewind))
-            : Optional.empty();
+        return Optional.of(
+            "its "
+                + (visited.size() == 1 ? "parent" : "ancestor")
+                + " \""
+                + receiver.workflowId()
+                + "\" has received the failure and is still open, so it may repeat the work. "
+                + advice(client, parent, id, received, mayRewind));
       }
       // The result of a batch may list its failures.
       boolean isBatch =

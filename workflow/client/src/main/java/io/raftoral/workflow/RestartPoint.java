@@ -2,7 +2,6 @@ package io.raftoral.workflow;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RestartPlan.State;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.RestartWarnings;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -116,10 +115,7 @@ final class RestartPoint {
     return new RestartPlan(
         point.position,
         point.doubt.isEmpty() ? "" : warning + point.doubt + point.childAdvice(client),
-        point.positionRequired
-            || (!point.doubt.isEmpty()
-                && EditionFeature.CAUTIOUS_RESTARTS.isIn(
-                    client.edition(id, description.summary().run()))),
+        point.positionRequired || !point.doubt.isEmpty(),
         point.steps.stream().map(RestartStep::preview).toList());
   }
 

@@ -1,7 +1,8 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.LambdaSites;
+import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.lang.reflect.Type;
 import java.util.Collections;
@@ -9,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -307,64 +309,71 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   /**
-   * Returns a copy whose new runs follow the given edition of the workflow semantics. Open runs
-   * keep theirs, but their side effects get the default options of this one. New workflows should
-   * use edition 3.
+   * Returns a copy whose open runs of editions 1 and 2 get the default options and idempotency keys
+   * of new runs. A step that is retrying can then take effect twice, so use it only as the upgrade
+   * steps in {@code docs/edition-1.md} describe. It has no effect on new runs.
    *
-   * @throws ConfigurationException if the edition is not 1, 2 or 3, or if it is not 1 and the type
-   *     declares a {@linkplain #withScheduling scheduler}
+   * @throws ConfigurationException if the edition is not 3
    */
   public WorkflowType<I, O> withEdition(int edition) {
-    if (edition < 1 || edition > EditionFeature.NEWEST_EDITION) {
+    if (edition != RecordedRule.CURRENT_EDITION) {
       throw new ConfigurationException(
           "workflow type "
               + name
-              + ": edition must be "
-              + EditionFeature.EDITIONS
-              + ", but is "
-              + edition);
+              + " declares edition "
+              + edition
+              + ", but new runs have one behaviour, which differs from that edition's."
+              + " Follow docs/edition-1.md#upgrade-steps, and remove withEdition");
     }
-    return withDeclarations(declarations().scheduling, edition);
+    return with(new UpgradedCode<>(code(), true, acceptsDefaultRetries(), oldRules()));
   }
 
-  /** Returns the {@linkplain #withEdition edition} of new runs, which is 1 if none is declared. */
-  public int edition() {
-    return declaresEdition() ? declarations().edition : 1;
-  }
-
-  /** Returns whether the {@linkplain #withEdition edition} is declared, rather than the default. */
+  /** Returns whether {@link #withEdition} was called. */
   public boolean declaresEdition() {
-    return declarations().edition != 0;
+    return code instanceof UpgradedCode<I, O> upgraded && upgraded.declaresEdition;
   }
 
   /**
-   * Returns a copy of an edition 1 type whose new runs use the given scheduler. Open runs keep
-   * theirs.
-   *
-   * @throws ConfigurationException in later {@linkplain #withEdition editions}, which have one
-   *     scheduler
+   * Returns a copy that may be deployed to a cluster whose stored runs of this type have no default
+   * retries. Call it once you have checked that each at-least-once step without a retry policy is
+   * safe to repeat. Open runs are not affected, and a new cluster does not need it.
    */
-  public WorkflowType<I, O> withScheduling(Scheduling scheduling) {
-    return withDeclarations(scheduling, declarations().edition);
+  public WorkflowType<I, O> withDefaultRetriesAccepted() {
+    return with(new UpgradedCode<>(code(), declaresEdition(), true, oldRules()));
   }
 
-  private WorkflowType<I, O> withDeclarations(Scheduling scheduling, int edition) {
-    boolean automatic = scheduling == Scheduling.AUTOMATIC;
-    if (EditionFeature.ALWAYS_COOPERATIVE.isIn(edition) && !automatic) {
-      throw new ConfigurationException(
-          "workflow type "
-              + name
-              + " declares a scheduler, but edition "
-              + edition
-              + " is always cooperative: remove"
-              + " withScheduling(…). Open runs keep their scheduler");
-    }
+  /** Returns whether {@link #withDefaultRetriesAccepted} was called. */
+  public boolean acceptsDefaultRetries() {
+    return code instanceof UpgradedCode<I, O> upgraded && upgraded.acceptsDefaultRetries;
+  }
+
+  /**
+   * For Raftoral's own tests of stored runs. Nodes of applications refuse such a type.
+   *
+   * @hidden
+   */
+  @ApiStatus.Internal
+  public WorkflowType<I, O> withOldRules(OldRules rules) {
+    return with(new UpgradedCode<>(code(), declaresEdition(), acceptsDefaultRetries(), rules));
+  }
+
+  /**
+   * Returns the value of {@link #withOldRules}.
+   *
+   * @hidden
+   */
+  @ApiStatus.Internal
+  public OldRules oldRules() {
+    return code instanceof UpgradedCode<I, O> upgraded ? upgraded.oldRules : OldRules.NONE;
+  }
+
+  private WorkflowType<I, O> with(UpgradedCode<I, O> upgraded) {
     return new WorkflowType<>(
         name,
         version,
         inputClass,
         resultClass,
-        automatic && edition == 0 ? code() : new DeclaredCode<>(code(), scheduling, edition),
+        upgraded,
         standby,
         queries,
         inputType,
@@ -374,34 +383,19 @@ public record WorkflowType<I, O extends @Nullable Object>(
         suspendOn);
   }
 
-  /**
-   * Returns the {@linkplain #withScheduling declared} scheduler, or {@link Scheduling#COOPERATIVE}
-   * in editions 2 and 3.
-   */
-  public Scheduling scheduling() {
-    return EditionFeature.ALWAYS_COOPERATIVE.isIn(edition())
-        ? Scheduling.COOPERATIVE
-        : declarations().scheduling;
-  }
-
-  private DeclaredCode<I, O> declarations() {
-    return code instanceof DeclaredCode<I, O> declared
-        ? declared
-        : new DeclaredCode<>(code, Scheduling.AUTOMATIC, 0);
-  }
-
   /** Returns the workflow's code. */
   @Override
   public WorkflowCode<I, O> code() {
-    return code instanceof DeclaredCode<I, O> declared ? declared.code : code;
+    return code instanceof UpgradedCode<I, O> upgraded ? upgraded.code : code;
   }
 
-  /**
-   * Wraps the workflow code to store its declared scheduler and edition. Adding a component to
-   * {@code WorkflowType} instead would break applications that use record patterns on it.
-   */
-  private record DeclaredCode<I, O extends @Nullable Object>(
-      WorkflowCode<I, O> code, Scheduling scheduling, int edition) implements WorkflowCode<I, O> {
+  /** Carries the settings that concern only stored runs, which are no part of the definition. */
+  private record UpgradedCode<I, O extends @Nullable Object>(
+      WorkflowCode<I, O> code,
+      boolean declaresEdition,
+      boolean acceptsDefaultRetries,
+      OldRules oldRules)
+      implements WorkflowCode<I, O> {
     @Override
     public O run(WorkflowContext context, I input) throws Exception {
       return code.run(context, input);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.base.OldRules;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -31,8 +32,8 @@ class EditionDeclarationTest {
   void theDefaultIsEditionOne() {
     assertThat(PLAIN.edition()).isEqualTo(1);
     assertThat(PLAIN.declaresEdition()).isFalse();
-    assertThat(PLAIN.withEdition(1).declaresEdition()).isTrue();
-    assertThat(PLAIN.withScheduling(Scheduling.THREADS).withEdition(1).scheduling())
+    assertThat(PLAIN.withOldRules(OldRules.EDITION_1).declaresEdition()).isTrue();
+    assertThat(PLAIN.withOldRules(OldRules.THREADS).withOldRules(OldRules.EDITION_1).scheduling())
         .isEqualTo(Scheduling.THREADS);
   }
 
@@ -40,7 +41,7 @@ class EditionDeclarationTest {
   void copiesKeepTheEdition() {
     var copy =
         PLAIN
-            .withEdition(2)
+            .withOldRules(OldRules.EDITION_2)
             .withRunsOn("gpu")
             .withSearchable("a")
             .withStandby(Standby.HOT)
@@ -54,9 +55,9 @@ class EditionDeclarationTest {
 
   @Test
   void editionTwoHasNoChoiceOfScheduler() {
-    assertThatThrownBy(() -> PLAIN.withEdition(2).withScheduling(Scheduling.THREADS))
+    assertThatThrownBy(() -> PLAIN.withOldRules(OldRules.EDITION_2).withOldRules(OldRules.THREADS))
         .hasMessageContaining("always cooperative");
-    assertThatThrownBy(() -> PLAIN.withScheduling(Scheduling.THREADS).withEdition(2))
+    assertThatThrownBy(() -> PLAIN.withOldRules(OldRules.THREADS).withOldRules(OldRules.EDITION_2))
         .hasMessageContaining("always cooperative");
     assertThatThrownBy(() -> WorkflowType.of(WithScheduler.class))
         .hasMessageContaining("remove \"scheduling\"");

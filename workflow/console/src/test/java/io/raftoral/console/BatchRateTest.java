@@ -38,25 +38,24 @@ class BatchRateTest {
   void startThreeWaitingOrders(@TempDir Path data) {
     WorkflowType<String, String> order =
         WorkflowType.of(
-                "order",
-                1,
-                String.class,
-                String.class,
-                (context, _) ->
-                    context
-                        .sideEffect(
-                            "charge",
-                            String.class,
-                            _ -> {
-                              if (down) {
-                                throw new IOException("504");
-                              }
-                              return "receipt";
-                            })
-                        .withTimeout(MINUTE)
-                        .withRetry(RetryPolicy.exponential(2, Duration.ofDays(1)))
-                        .call())
-            .withEdition(3);
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context
+                    .sideEffect(
+                        "charge",
+                        String.class,
+                        _ -> {
+                          if (down) {
+                            throw new IOException("504");
+                          }
+                          return "receipt";
+                        })
+                    .withTimeout(MINUTE)
+                    .withRetry(RetryPolicy.exponential(2, Duration.ofDays(1)))
+                    .call());
     node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

@@ -9,6 +9,7 @@ import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -42,7 +43,7 @@ class BatchTargetsTest {
                 context.replicated("stage", String.class, "").set(stage);
                 return context.continueAsNew(context.receive("next", String.class));
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   /** Like an order, but passes a marker in the stage "marked". */
   private static final WorkflowType<String, String> MARKED =
@@ -58,7 +59,7 @@ class BatchTargetsTest {
                 context.replicated("stage", String.class, "").set(stage);
                 return context.continueAsNew(context.receive("next", String.class));
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private static TestConsole console;
 

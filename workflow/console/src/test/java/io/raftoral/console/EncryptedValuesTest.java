@@ -13,6 +13,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -123,7 +124,7 @@ class EncryptedValuesTest {
                         .call();
                 return reject(context.receive("end", String.class));
               })
-          .withEdition(2)
+          .withOldRules(OldRules.EDITION_2)
           .withQuery("echo", String.class, (run, _) -> run.input(String.class))
           .withQuery("reject", String.class, (run, _) -> reject(run.input(String.class)))
           .withQuery("misread", Integer.class, (run, _) -> run.input(Integer.class));

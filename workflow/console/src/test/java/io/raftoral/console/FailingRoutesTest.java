@@ -31,8 +31,7 @@ import tools.jackson.databind.JsonNode;
 class FailingRoutesTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final WorkflowType<String, String> ORDER =
-      WorkflowType.of("order", 1, String.class, String.class, FailingRoutesTest::order)
-          .withEdition(3);
+      WorkflowType.of("order", 1, String.class, String.class, FailingRoutesTest::order);
 
   @TempDir private Path directory;
 

@@ -12,6 +12,7 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Envelopes;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -281,7 +282,7 @@ class HttpApiTest {
                       });
                   return context.receive("close", String.class);
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (TestConsole own = TestConsole.open(directory, List.of(account))) {
       own.client().start(account, "account-1", "");
       own.client().start(account, "account-2", "");

@@ -45,48 +45,43 @@ class HttpValuesTest {
 
   private static final WorkflowType<Object, String> SHOW =
       WorkflowType.<Object, String>of(
-              "show", 1, Object.class, String.class, (_, input) -> shown(input))
-          .withEdition(3);
+          "show", 1, Object.class, String.class, (_, input) -> shown(input));
 
   private static final WorkflowType<Object, String> NIGHTLY =
       WorkflowType.<Object, String>of(
-              "nightly",
-              1,
-              Object.class,
-              String.class,
-              (context, input) -> report(context, SCHEDULED, shown(input)))
-          .withEdition(3);
+          "nightly",
+          1,
+          Object.class,
+          String.class,
+          (context, input) -> report(context, SCHEDULED, shown(input)));
 
   private static final WorkflowType<Object, String> ROUTES =
       WorkflowType.<Object, String>of(
               "routes", 1, Object.class, String.class, HttpValuesTest::everyRoute)
-          .withQuery("show", Object.class, String.class, (_, argument) -> shown(argument))
-          .withEdition(3);
+          .withQuery("show", Object.class, String.class, (_, argument) -> shown(argument));
 
   private static final WorkflowType<String, Object> ECHO =
       WorkflowType.<String, Object>of(
-              "echo",
-              1,
-              String.class,
-              Object.class,
-              (context, _) -> context.receive("go", Object.class))
-          .withEdition(3);
+          "echo",
+          1,
+          String.class,
+          Object.class,
+          (context, _) -> context.receive("go", Object.class));
 
   private static final WorkflowType<Boolean, String> FAILS =
       WorkflowType.<Boolean, String>of(
-              "fails",
-              1,
-              Boolean.class,
-              String.class,
-              (context, inStep) ->
-                  inStep
-                      ? context
-                          .sideEffect("charge", String.class, _ -> decline())
-                          .withRetry(RetryPolicy.NONE)
-                          .withTimeout(PATIENCE)
-                          .call()
-                      : decline())
-          .withEdition(3);
+          "fails",
+          1,
+          Boolean.class,
+          String.class,
+          (context, inStep) ->
+              inStep
+                  ? context
+                      .sideEffect("charge", String.class, _ -> decline())
+                      .withRetry(RetryPolicy.NONE)
+                      .withTimeout(PATIENCE)
+                      .call()
+                  : decline());
 
   static final class Declined extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -97,7 +92,7 @@ class HttpValuesTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Checkout {
     public void run() {
       pay();

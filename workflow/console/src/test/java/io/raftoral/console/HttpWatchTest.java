@@ -18,6 +18,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ class HttpWatchTest {
                     ? context.continueAsNew("continued")
                     : value.get();
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir private Path directory;
   private final List<Socket> sockets = new ArrayList<>();

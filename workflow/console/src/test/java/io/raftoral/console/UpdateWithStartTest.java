@@ -11,6 +11,7 @@ import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -56,7 +57,7 @@ class UpdateWithStartTest {
                     });
                 return context.receive("end", String.class);
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private TestConsole console;
 

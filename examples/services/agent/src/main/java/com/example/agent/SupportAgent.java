@@ -19,7 +19,7 @@ import org.springframework.ai.tool.annotation.Tool;
  *
  * <p>The customer's text steers the model, so the tools treat their arguments as untrusted input.
  */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 @SideEffectDefaults(timeout = "10s")
 public class SupportAgent {
   /** What the approver sees and approves, and what is then paid. */

@@ -9,7 +9,7 @@ import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 
 /** A purchase that needs approval. Nodes run it, and clients use the class for typed calls. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 public class Approval {
   /** The requested purchase. */
   public record Wish(String what, int cents) {}

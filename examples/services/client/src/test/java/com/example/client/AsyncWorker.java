@@ -6,6 +6,7 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypedRun;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.List;
 
@@ -24,7 +25,7 @@ final class AsyncWorker {
               Approval.Wish.class,
               String.class,
               (context, wish) -> context.task(QUOTE, wish).call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private AsyncWorker() {}
 

@@ -33,7 +33,7 @@ interface Bank {
 }
 
 /** Charges an order, and waits for another card if one is declined. A cancellation refunds it. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 @SideEffectDefaults(timeout = "10s", notOn = [Declined::class])
 class Checkout(private val bank: Bank) {
   @Replicated private var card = ""

@@ -5,7 +5,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 public class Greeting {
   @Replicated private int greeted;
 

@@ -15,7 +15,7 @@ import io.raftoral.workflow.annotation.SideEffectDefaults;
 import java.time.Duration;
 
 /** Charges an order and prints its label. Until it is paid, a cancellation refunds it. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Checkout {
   /** Implemented by {@link Carrier#label}. */

@@ -56,7 +56,7 @@ class OrdersTest {
   }
 
   /** Earlier code, as a deployment test would keep it. The application does not register it. */
-  @DistributedWorkflow(name = "Checkout", edition = 3)
+  @DistributedWorkflow(name = "Checkout")
   static class CheckoutBefore {
     public String run(String order, int cents) {
       return "free";

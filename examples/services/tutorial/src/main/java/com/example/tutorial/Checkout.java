@@ -7,7 +7,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import java.time.Duration;
 
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 @SideEffectDefaults(timeout = "10s")
 public class Checkout {
   /** A remote service, which executes each key only once. */

@@ -24,7 +24,7 @@ interface AgentsPage {
 
   interface Writer {}
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class SupportAgent {
     private final Shop shop;
     private final Assistant assistant;
@@ -53,7 +53,7 @@ interface AgentsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Newsroom {
     private final UntypedAgent agents;
 

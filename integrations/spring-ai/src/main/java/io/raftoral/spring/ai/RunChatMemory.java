@@ -6,7 +6,7 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.weave.RunOfFormat;
 import java.lang.reflect.Field;
 import java.util.Collections;
@@ -90,7 +90,7 @@ final class RunChatMemory implements ChatMemory {
       return onOtherThreads;
     }
     return Workflow.context() instanceof RunOfFormat run
-            && run.has(EditionFeature.PRIVATE_CHAT_MEMORY)
+            && run.has(RecordedRule.PRIVATE_CHAT_MEMORY)
         ? run
         : null;
   }

@@ -31,7 +31,7 @@ class FailingToolTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Agent {
     private final ChatClient chat;

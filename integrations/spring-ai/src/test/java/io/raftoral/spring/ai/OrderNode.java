@@ -40,36 +40,33 @@ final class OrderNode {
   /** Calls the URL in its input, with the default retries. */
   static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
-              "order", 1, String.class, String.class, (context, url) -> charge(context, url).call())
-          .withEdition(3);
+          "order", 1, String.class, String.class, (context, url) -> charge(context, url).call());
 
   /** Stays in its first backoff, and is too close to its next attempt to sleep. */
   static final WorkflowType<String, String> PATIENT_ORDER =
       WorkflowType.of(
-              "patient-order",
-              1,
-              String.class,
-              String.class,
-              (context, url) ->
-                  charge(context, url)
-                      .withRetry(
-                          RetryPolicy.exponential(100, Duration.ofSeconds(50))
-                              .withMaxBackoff(Duration.ofSeconds(50)))
-                      .call())
-          .withEdition(3);
+          "patient-order",
+          1,
+          String.class,
+          String.class,
+          (context, url) ->
+              charge(context, url)
+                  .withRetry(
+                      RetryPolicy.exponential(100, Duration.ofSeconds(50))
+                          .withMaxBackoff(Duration.ofSeconds(50)))
+                  .call());
 
   static final WorkflowType<String, String> UNRELATED =
       WorkflowType.of(
-              "unrelated",
-              1,
-              String.class,
-              String.class,
-              (context, input) ->
-                  context
-                      .sideEffect("echo", String.class, _ -> input)
-                      .withTimeout(Duration.ofSeconds(10))
-                      .call())
-          .withEdition(3);
+          "unrelated",
+          1,
+          String.class,
+          String.class,
+          (context, input) ->
+              context
+                  .sideEffect("echo", String.class, _ -> input)
+                  .withTimeout(Duration.ofSeconds(10))
+                  .call());
 
   private static final RestClient REST =
       RestClient.builder().requestFactory(new JdkClientHttpRequestFactory()).build();

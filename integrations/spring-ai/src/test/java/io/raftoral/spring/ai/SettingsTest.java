@@ -14,6 +14,7 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -138,7 +139,7 @@ class SettingsTest {
                               return false;
                             }
                           })
-                      .withEdition(2);
+                      .withOldRules(OldRules.EDITION_2);
               try (VirtualCluster cluster =
                   SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
                 assertThat(cluster.start(reader, "r", chars).result()).isEqualTo(isStored);

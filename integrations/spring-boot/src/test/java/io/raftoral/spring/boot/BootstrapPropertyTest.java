@@ -10,6 +10,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +33,7 @@ class BootstrapPropertyTest {
       int edition, String property, boolean bootstraps, @TempDir Path root) {
     var echo =
         WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input)
-            .withEdition(edition);
+            .withOldRules(OldRules.ofEdition(edition));
     String second = "127.0.0.1:" + FreePorts.next();
     String peers =
         "n1=127.0.0.1:" + FreePorts.next() + ",n2=" + second + ",n3=127.0.0.1:" + FreePorts.next();

@@ -3,11 +3,11 @@ package io.raftoral.simulation.differential;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 
 /** Runs a scenario on three simulated nodes. */
@@ -32,8 +32,8 @@ final class RaftoralEngine implements Engine {
     // the Flow interface.
     type =
         scenario.isGenerated()
-            ? plain.withEdition(2)
-            : plain.withScheduling(Scheduling.COOPERATIVE);
+            ? plain.withOldRules(OldRules.EDITION_2)
+            : plain.withOldRules(OldRules.EDITION_1);
     SimulatedCluster.Builder builder = SimulatedCluster.of(3).register(type);
     Class<?> annotated = scenario.annotated();
     if (annotated == null) {

@@ -1,7 +1,6 @@
 package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.StateKey;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -30,9 +29,7 @@ final class EffectArguments {
   void recordWritten(StateKey key, byte[] value) {
     if (key.isRunInfo()) {
       RunInfo run = RecordCodec.decodeInfo(key.run(), value);
-      if (run.has(EditionFeature.CHANGED_VALUE_REPORTS)) {
-        workflowIds.put(key.run(), run.workflowId());
-      }
+      workflowIds.put(key.run(), run.workflowId());
     } else if (key.isJournal()) {
       for (Outcome.JournalEntry entry :
           RecordCodec.decodeJournalEntries(

@@ -8,7 +8,6 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.client.SealingRequester;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -63,9 +62,8 @@ final class OperatorWaits implements WorkflowInterceptor {
 
   /** Notes a process's types, and returns whether it needs this interceptor. */
   boolean watches(List<WorkflowType<?, ?>> deployed) {
-    deployed.stream()
-        .filter(type -> EditionFeature.SAFE_STEP_DEFAULTS.isIn(type.edition()))
-        .forEach(type -> types.add(type.name()));
+    deployed.stream().forEach(type -> types.add(type.name()));
+
     return hasEdition3();
   }
 

@@ -29,7 +29,6 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.operation.MutationListener;
@@ -973,13 +972,11 @@ final class Session {
         }
 
         @Override
-        public void warned(String workflowId, long run, int edition, RunWarning warning) {
+        public void warned(String workflowId, long run, RunWarning warning) {
           if (stepRecorder != null) {
             stepRecorder.warned(node, workflowId, run, warning);
           }
-          if (EditionFeature.WARNINGS_FAIL_TESTS.isIn(edition)) {
-            userErrors.warned(node, workflowId, warning);
-          }
+          userErrors.warned(node, workflowId, warning);
         }
 
         @Override

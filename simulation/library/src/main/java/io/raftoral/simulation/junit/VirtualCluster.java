@@ -304,8 +304,7 @@ public class VirtualCluster implements AutoCloseable {
    */
   public <I, O extends @Nullable Object> SimulatedRun<O> start(
       WorkflowType<I, O> type, String id, I input) {
-    byte[] json =
-        payloads.inEdition(type.edition()).encode("the input of " + id, type.inputType(), input);
+    byte[] json = payloads.rejectingLoss().encode("the input of " + id, type.inputType(), input);
     Answer started =
         new SimulatedRequester(this)
             .ask(
@@ -466,7 +465,7 @@ public class VirtualCluster implements AutoCloseable {
 
     @Override
     public WorkflowHandle<?> plain() {
-      return VirtualCluster.this.client(false).<O>handleOf(id, number, type.resultType(), 1);
+      return VirtualCluster.this.client(false).<O>handleOf(id, number, type.resultType());
     }
 
     @Override

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -235,9 +235,9 @@ public record SimPlan(
     public static final Workload DEFAULT = new Workload(4, 2_000, 60, 4, 40, 16, 0, 0);
 
     public Workload {
-      if (edition < 0 || edition > EditionFeature.NEWEST_EDITION) {
+      if (edition < 0 || edition > RecordedRule.CURRENT_EDITION) {
         throw new IllegalArgumentException(
-            "edition must be " + EditionFeature.EDITIONS + ", but is " + edition);
+            "edition must be " + "1, 2 or 3" + ", but is " + edition);
       }
       edition = Math.max(1, edition);
     }

@@ -41,7 +41,7 @@ final class BuggyWorkflows {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Subscription {
     private final Bank bank;
@@ -74,7 +74,7 @@ final class BuggyWorkflows {
             });
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s", notOn = IllegalArgumentException.class)
   public static class Order {
     private final Bank bank;
@@ -149,7 +149,7 @@ final class BuggyWorkflows {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s", notOn = IllegalArgumentException.class)
   public static class Trip {
     private final Hotel hotel;
@@ -199,7 +199,7 @@ final class BuggyWorkflows {
             });
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Payout {
     private final Bank bank;
@@ -232,7 +232,7 @@ final class BuggyWorkflows {
             });
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Purchase {
     private final Bank bank;
@@ -292,7 +292,7 @@ final class BuggyWorkflows {
     final Map<String, Integer> cents = new HashMap<>();
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Offer {
     private final Quotes quotes;
@@ -327,7 +327,7 @@ final class BuggyWorkflows {
                 assertThat(cluster.start(Offer::run, "offer", fixed).result()).isEqualTo(1999));
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Wallet {
     private int balance;
 

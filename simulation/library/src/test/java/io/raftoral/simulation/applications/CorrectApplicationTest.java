@@ -33,7 +33,7 @@ class CorrectApplicationTest {
       TaskType.of("payOnAWorker", Integer.class, Integer.class)
           .withRetry(RetryPolicy.exponential(4, Duration.ofSeconds(1)));
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Account {
     private final Bank bank;
@@ -119,7 +119,7 @@ class CorrectApplicationTest {
   }
 
   /** Has no deadline, and only steps that outlast an outage. */
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class PatientAccount {
     private final Bank bank;

@@ -42,28 +42,27 @@ final class HiddenBugs {
       Bank bank = new Bank();
       var type =
           WorkflowType.of(
-                  "Onboarding",
-                  1,
-                  Integer.class,
-                  Integer.class,
-                  (context, steps) -> {
-                    for (int step = 1; step <= steps; step++) {
-                      int cents = step;
-                      context
-                          .sideEffect(
-                              "step" + step,
-                              Integer.class,
-                              effect -> {
-                                bank.pay(
-                                    cents, cents == buggy && !fixed ? null : effect.operationKey());
-                                return cents;
-                              })
-                          .withTimeout(Duration.ofSeconds(10))
-                          .call();
-                    }
-                    return steps;
-                  })
-              .withEdition(3);
+              "Onboarding",
+              1,
+              Integer.class,
+              Integer.class,
+              (context, steps) -> {
+                for (int step = 1; step <= steps; step++) {
+                  int cents = step;
+                  context
+                      .sideEffect(
+                          "step" + step,
+                          Integer.class,
+                          effect -> {
+                            bank.pay(
+                                cents, cents == buggy && !fixed ? null : effect.operationKey());
+                            return cents;
+                          })
+                      .withTimeout(Duration.ofSeconds(10))
+                      .call();
+                }
+                return steps;
+              });
       VirtualCluster.of(3)
           .register(type)
           .faults(faults)
@@ -75,7 +74,7 @@ final class HiddenBugs {
     };
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Instalments {
     private final Bank bank;
@@ -121,7 +120,7 @@ final class HiddenBugs {
     boolean isReleased;
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Reservation {
     private final Seats seats;
@@ -179,7 +178,7 @@ final class HiddenBugs {
             });
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Return {
     private final Bank bank;
@@ -229,7 +228,7 @@ final class HiddenBugs {
             });
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class DailyReport {
     private final Map<String, String> daysByKey;
@@ -280,7 +279,7 @@ final class HiddenBugs {
         .withRetry(RetryPolicy.exponential(4, Duration.ofSeconds(1)));
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Conversion {
     public String run() {
       String file = Workflow.task(DOWNLOAD, "video").withTimeout(Duration.ofMinutes(1)).call();

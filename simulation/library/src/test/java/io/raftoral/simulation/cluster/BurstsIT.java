@@ -18,6 +18,7 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyTable;
@@ -110,7 +111,8 @@ class BurstsIT {
       new RestorableCluster(SEED, false, IDLE, PARENT, READER, caller).start();
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2);
+    return WorkflowType.of(name, 1, String.class, String.class, code)
+        .withOldRules(OldRules.EDITION_2);
   }
 
   @AfterEach

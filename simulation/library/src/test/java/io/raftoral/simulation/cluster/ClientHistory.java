@@ -24,6 +24,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.wire.CompletionToken;
 import java.time.Duration;
@@ -95,7 +96,7 @@ final class ClientHistory {
   static WorkflowType<String, String> type(Tokens tokens) {
     return WorkflowType.of(
             "ledger", 1, String.class, String.class, (context, in) -> run(context, in, tokens))
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private static String run(WorkflowContext context, String input, Tokens tokens) {
@@ -218,7 +219,7 @@ final class ClientHistory {
       }
       case Await(long run) -> {
         return "COMPLETED "
-            + ((ProtocolClient) client).<String>handleOf(id, run, String.class, 2).result(wait);
+            + ((ProtocolClient) client).<String>handleOf(id, run, String.class).result(wait);
       }
       case Update(String requestId, String value) -> {
         return client.handle(id).update("echo", requestId, String.class, Transfer.of(value));

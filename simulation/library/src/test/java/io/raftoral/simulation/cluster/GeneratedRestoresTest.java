@@ -14,6 +14,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.payload.Envelopes;
@@ -80,7 +81,7 @@ class GeneratedRestoresTest {
                         return paymentsByKey.computeIfAbsent(call.operationKey(), _ -> name);
                       })
                   .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(300)));
-          if (type.edition() == 3) {
+          if (type.oldRules().edition() == 3) {
             pay = pay.withTimeout(Duration.ofMinutes(1));
           }
           (step == 'l' ? pay.withLimit("bank") : pay).call();
@@ -114,7 +115,7 @@ class GeneratedRestoresTest {
   }
 
   private void restore(long seed, Random random, int edition) {
-    type = type.withEdition(edition);
+    type = type.withOldRules(OldRules.ofEdition(edition));
     RestorableCluster cluster = new RestorableCluster(seed, seed % 2 == 0, type);
     if (random.nextBoolean()) {
       cluster.settings = (_, config) -> config.withSleep(new EngineConfig.Sleep(50, 200));

@@ -22,6 +22,7 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -156,7 +157,7 @@ class HoldTest {
   void renewingTheKeysOfAHeldRunKeepsATimeoutThatHasReachedItsCodeOrChild() {
     var order =
         WorkflowType.of("order", 1, String.class, String.class, this::outlastTimeout)
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     List<String> ids = List.of("control", "single", "forked", "parent", "unaware");
     cluster = new RestorableCluster(1, false, order, approval).start();
     for (String id : ids) {

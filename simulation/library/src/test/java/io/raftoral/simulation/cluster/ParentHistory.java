@@ -9,6 +9,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -45,7 +46,7 @@ final class ParentHistory {
                   input.startsWith("own") && context.receive("continue", Boolean.class)
                       ? context.continueAsNew(input + "+")
                       : input)
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private static final WorkflowType<String, String> PARENT =
       WorkflowType.<String, String>of(
@@ -59,7 +60,7 @@ final class ParentHistory {
                 context.receive("advance", Boolean.class);
                 return child.result();
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private final RestorableCluster cluster;
   private final List<Action> performed = new ArrayList<>();

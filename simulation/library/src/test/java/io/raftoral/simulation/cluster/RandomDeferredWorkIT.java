@@ -11,6 +11,7 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
 import java.time.Duration;
 import java.time.Instant;
@@ -94,7 +95,8 @@ class RandomDeferredWorkIT {
           });
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2);
+    return WorkflowType.of(name, 1, String.class, String.class, code)
+        .withOldRules(OldRules.EDITION_2);
   }
 
   static LongStream seeds() {

@@ -15,30 +15,27 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A restored cluster warns about what a run did before the backup. */
 class RestoredWarningsTest {
   private static final WorkflowType<String, Integer> PURCHASE =
-      WorkflowType.of("purchase", 1, String.class, Integer.class, RestoredWarningsTest::purchase)
-          .withEdition(3);
+      WorkflowType.of("purchase", 1, String.class, Integer.class, RestoredWarningsTest::purchase);
 
   private static final WorkflowType<String, String> LEG =
       WorkflowType.<String, String>of(
-              "leg",
-              1,
-              String.class,
-              String.class,
-              (context, _) -> context.shielded(() -> sleep(context) + book(context)))
-          .withEdition(3);
+          "leg",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> context.shielded(() -> sleep(context) + book(context)));
 
   private static final WorkflowType<String, String> TRIP =
       WorkflowType.<String, String>of(
-              "trip",
-              1,
-              String.class,
-              String.class,
-              (context, _) ->
-                  context.race(
-                      List.of(
-                          () -> context.startChild(LEG, "leg", "").result(),
-                          () -> context.receive("stop", String.class))))
-          .withEdition(3);
+          "trip",
+          1,
+          String.class,
+          String.class,
+          (context, _) ->
+              context.race(
+                  List.of(
+                      () -> context.startChild(LEG, "leg", "").result(),
+                      () -> context.receive("stop", String.class))));
 
   private RestorableCluster cluster = new RestorableCluster(1, false, PURCHASE, LEG, TRIP).start();
 

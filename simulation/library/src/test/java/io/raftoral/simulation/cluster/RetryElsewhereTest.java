@@ -10,6 +10,7 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import java.net.ConnectException;
@@ -322,7 +323,7 @@ class RetryElsewhereTest {
             String.class,
             String.class,
             (context, _) -> context.sideEffect("export", String.class, _ -> work(4_000)).call())
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private WorkflowType<String, String> orderType(long seed) {
@@ -340,7 +341,7 @@ class RetryElsewhereTest {
               }
               return item;
             })
-        .withEdition(2)
+        .withOldRules(OldRules.EDITION_2)
         .withRunsOn(runsOn);
   }
 

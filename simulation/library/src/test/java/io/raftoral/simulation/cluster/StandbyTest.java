@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Format;
 import java.util.List;
 import java.util.Random;
@@ -78,7 +79,7 @@ class StandbyTest {
                 String.class,
                 String.class,
                 (context, _) -> context.changed("fee") ? "new" : "old")
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     cluster.types = _ -> List.of(changed, type("added", 0));
     for (int node = 1; node <= 3; node++) {
       cluster.control.kill(node);

@@ -7,6 +7,7 @@ import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,7 +34,7 @@ class StepAsideTest {
                           })
                       .withDelivery(Delivery.AT_MOST_ONCE)
                       .call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private final RestorableCluster cluster = new RestorableCluster(1, false, CHARGE).start();
   private final int drained = cluster.leader();

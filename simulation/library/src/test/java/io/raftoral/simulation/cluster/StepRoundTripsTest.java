@@ -24,20 +24,19 @@ class StepRoundTripsTest {
 
   private final WorkflowType<String, String> order =
       WorkflowType.of(
-              "order",
-              1,
-              String.class,
-              String.class,
-              (context, item) -> {
-                for (int step = 0; step < STEPS; step++) {
-                  context
-                      .sideEffect("step", String.class, _ -> recordStart())
-                      .withTimeout(Duration.ofSeconds(10))
-                      .call();
-                }
-                return item;
-              })
-          .withEdition(3);
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, item) -> {
+            for (int step = 0; step < STEPS; step++) {
+              context
+                  .sideEffect("step", String.class, _ -> recordStart())
+                  .withTimeout(Duration.ofSeconds(10))
+                  .call();
+            }
+            return item;
+          });
 
   @Test
   void aStepOnAFollowerTakesOneRoundTrip() {

@@ -6,6 +6,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +50,8 @@ class BatchedStepsFaultsTest {
   @MethodSource("seeds")
   void aFaultRepeatsOnlyTheEffectInFlight(int seed) {
     WorkflowType<Boolean, Integer> type =
-        WorkflowType.of("w", 1, Boolean.class, Integer.class, this::run).withEdition(1 + seed % 2);
+        WorkflowType.of("w", 1, Boolean.class, Integer.class, this::run)
+            .withOldRules(OldRules.ofEdition(1 + seed % 2));
     Owners owners = seed / 2 % 2 == 0 ? Owners.LEADER : Owners.EVERY_NODE;
     try (VirtualCluster cluster =
         SimulatedCluster.of(3).seed(seed).owners(owners).register(type).open()) {

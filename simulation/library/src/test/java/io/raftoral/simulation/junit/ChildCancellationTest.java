@@ -8,13 +8,13 @@ import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -358,7 +358,7 @@ class ChildCancellationTest {
 
   @Test
   void childOfAHandlerCompensatesBeforeTheHandler() {
-    WorkflowType<String, String> cooperative = parent.withScheduling(Scheduling.COOPERATIVE);
+    WorkflowType<String, String> cooperative = parent.withOldRules(OldRules.EDITION_1);
     parentCode =
         (context, _) -> {
           context.onSignal("order", String.class, (String kind) -> awaitChild(context, kind));

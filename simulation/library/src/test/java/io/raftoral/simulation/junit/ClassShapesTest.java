@@ -12,6 +12,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import java.io.IOException;
@@ -158,7 +159,7 @@ class ClassShapesTest {
   private static WorkflowType<Object, String> receiver(Sample sample) {
     return WorkflowType.of(
             sample.name + "-in", 1, sample.type, TypeRef.<String>of(String.class), new Receiver())
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   @AllowNondeterminism(reason = "reflection only reads the input")
@@ -180,7 +181,7 @@ class ClassShapesTest {
             "variable",
             String.class,
             (run, none) -> fields(run.variable("variable", sample.type, "unset")))
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private record Producer(TypeRef<Object> type, Object value)

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -178,7 +179,7 @@ class CodecOutageTest {
                           })
                       .call();
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (SimulatedCluster cluster = cluster("leader", type)) {
       SimulatedRun<String> run = cluster.start(type, "p", "Ada");
       cluster.advance(Duration.ofSeconds(1));

@@ -24,6 +24,7 @@ import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.CompletionToken;
 import java.time.Duration;
 import java.util.List;
@@ -294,7 +295,9 @@ class CompletionTest {
             return status.get();
           }
         };
-    var type = WorkflowType.of("scan", 1, Integer.class, String.class, code).withEdition(2);
+    var type =
+        WorkflowType.of("scan", 1, Integer.class, String.class, code)
+            .withOldRules(OldRules.EDITION_2);
     ValueCodec codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
     cluster = SimulatedCluster.of(3).register(type).valueCodec(codec).build().open();
     SimulatedRun<String> run = cluster.start(type, "w", 0);

@@ -21,6 +21,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -59,7 +60,7 @@ class CooperativeSchedulingTest {
   private final WorkflowType<String, String> plain =
       WorkflowType.of(
               "plain", 1, String.class, String.class, (context, input) -> code.run(context, input))
-          .withScheduling(Scheduling.COOPERATIVE);
+          .withOldRules(OldRules.EDITION_1);
 
   @RegisterExtension
   final SimulatedCluster cluster =
@@ -613,7 +614,7 @@ class CooperativeSchedulingTest {
             });
     cluster.advance(DAY.plus(MINUTE));
     atOnce[0] = 3;
-    cluster.deploy(plain.withScheduling(Scheduling.THREADS));
+    cluster.deploy(plain.withOldRules(OldRules.THREADS));
     assertThat(run.result()).isEqualTo("aabbcc");
   }
 
@@ -677,7 +678,7 @@ class CooperativeSchedulingTest {
                         item -> effect(item).withDelivery(Delivery.AT_MOST_ONCE).call())
                     .toString())
         .result();
-    cluster.deploy(plain.withScheduling(Scheduling.THREADS));
+    cluster.deploy(plain.withOldRules(OldRules.THREADS));
     long secondIntent =
         cluster
             .client()
@@ -696,7 +697,7 @@ class CooperativeSchedulingTest {
 
   @Test
   void runIsCooperativeOnlyOnceEveryMemberSelectsIt() {
-    cluster.deployTo(List.of("n2"), plain.withScheduling(Scheduling.THREADS));
+    cluster.deployTo(List.of("n2"), plain.withOldRules(OldRules.THREADS));
     SimulatedRun<String> run =
         start(
             (context, input) ->
@@ -751,7 +752,7 @@ class CooperativeSchedulingTest {
 
   @Test
   void restartOfARunWithThreadsDoesNotBecomeCooperative() {
-    cluster.deploy(plain.withScheduling(Scheduling.THREADS));
+    cluster.deploy(plain.withOldRules(OldRules.THREADS));
     start((context, _) -> context.all(List.of("a", "b"), item -> effect(item).call()).toString())
         .result();
     cluster.deploy(plain);

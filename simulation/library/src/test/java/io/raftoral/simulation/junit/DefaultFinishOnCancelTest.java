@@ -22,7 +22,7 @@ class DefaultFinishOnCancelTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Payment {
     private final Bank bank;
 

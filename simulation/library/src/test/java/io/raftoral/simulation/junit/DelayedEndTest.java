@@ -26,7 +26,7 @@ class DelayedEndTest {
   private record Auction(int winner, List<RunWarning> warnings) {}
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(3);
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 
   private static void step(WorkflowContext context, String name, Duration latency) {

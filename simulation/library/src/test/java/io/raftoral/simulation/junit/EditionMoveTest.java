@@ -20,6 +20,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -167,7 +168,8 @@ class EditionMoveTest {
   }
 
   private static WorkflowType<String, String> type(int edition, WorkflowCode<String, String> code) {
-    return WorkflowType.of("w", 1, String.class, String.class, code).withEdition(edition);
+    return WorkflowType.of("w", 1, String.class, String.class, code)
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   /** Calls a step whose body does what the input says, and then waits for a day. */

@@ -17,6 +17,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -90,7 +91,7 @@ class EditionRemediesTest {
               context.sleep(DAY);
               return result;
             })
-        .withEdition(edition);
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   private static void takeTenMinutes() {

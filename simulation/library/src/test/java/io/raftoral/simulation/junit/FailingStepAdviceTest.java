@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class FailingStepAdviceTest {
   private static final Duration WAIT = Duration.ofSeconds(30);
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Order {
     public String run(String shape) {
       if (shape.equals("sleep")) {

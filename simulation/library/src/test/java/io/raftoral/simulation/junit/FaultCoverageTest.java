@@ -10,6 +10,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -133,7 +134,7 @@ class FaultCoverageTest {
                   }
                   return context.sideEffect("charge", Boolean.class, _ -> charges.add("")).call();
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (VirtualCluster own =
         builder(3).register(type).owners(everyNode ? Owners.EVERY_NODE : Owners.LEADER).open()) {
       var steps =

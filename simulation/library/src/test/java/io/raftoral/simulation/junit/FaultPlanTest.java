@@ -43,7 +43,7 @@ class FaultPlanTest {
     final List<String> requests = new ArrayList<>();
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Monthly {
     private final Service service;
@@ -76,7 +76,7 @@ class FaultPlanTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Booking {
     static final TaskType<String, String> RENDER =

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FaultTargetsTest {
   private static final TaskType<String, String> RENDER = FaultPlanTest.Booking.RENDER;
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Order {
     private final List<String> requests;

@@ -7,6 +7,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +25,8 @@ class HandlerFailureVerdictTest {
             context.sleep(Duration.ofHours(1));
             return "closed";
           });
-  private static final WorkflowType<String, String> ACCOUNT = EDITION_1.withEdition(2);
+  private static final WorkflowType<String, String> ACCOUNT =
+      EDITION_1.withOldRules(OldRules.EDITION_2);
 
   private static String reject(String amount) {
     throw new IllegalArgumentException("invalid amount " + amount);

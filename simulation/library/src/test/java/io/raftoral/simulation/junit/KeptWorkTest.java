@@ -49,8 +49,7 @@ class KeptWorkTest {
 
   /** Takes a second to book, in a saga if the name starts with "undoable" or "returning". */
   private final WorkflowType<String, String> leg =
-      WorkflowType.<String, String>of("leg", 1, String.class, String.class, this::leg)
-          .withEdition(3);
+      WorkflowType.<String, String>of("leg", 1, String.class, String.class, this::leg);
 
   private String leg(WorkflowContext context, String what) {
     if (!what.startsWith("returning")) {
@@ -113,7 +112,7 @@ class KeptWorkTest {
   }
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
-    return WorkflowType.of("trip", 1, String.class, String.class, code).withEdition(3);
+    return WorkflowType.of("trip", 1, String.class, String.class, code);
   }
 
   private VirtualCluster open(int nodes, WorkflowType<String, String> type) {

@@ -21,6 +21,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.LibraryStep;
+import io.raftoral.workflow.base.OldRules;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -49,7 +50,8 @@ class LeftoverWorkTest {
   private WorkflowCode<String, String> childCode = (_, input) -> input;
 
   private WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(edition);
+    return WorkflowType.of(name, 1, String.class, String.class, code)
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   private WorkflowType<String, String> childType() {

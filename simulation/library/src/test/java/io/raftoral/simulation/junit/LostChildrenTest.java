@@ -14,6 +14,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,7 +76,8 @@ class LostChildrenTest {
   }
 
   private static WorkflowType<String, String> type(int edition, WorkflowCode<String, String> code) {
-    return WorkflowType.of("trip", 1, String.class, String.class, code).withEdition(edition);
+    return WorkflowType.of("trip", 1, String.class, String.class, code)
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   private record Observed(RunStatus status, long seconds, List<String> warnings) {}

@@ -18,6 +18,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +49,7 @@ class LostStateTest {
   private WorkflowType<String, String> charging(Class<? super Account> declared, int edition) {
     return WorkflowType.of(
             "charge", 1, String.class, String.class, new Charge(TypeRef.of(declared), calls))
-        .withEdition(edition);
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   private record Charge(TypeRef<Object> declared, AtomicInteger calls)
@@ -131,7 +132,7 @@ class LostStateTest {
                   }
                   return "";
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type, child).build().open()) {
       assertThatThrownBy(cluster.start(type, "a", new Account())::result)
           .isInstanceOf(WorkflowFailedException.class)
@@ -239,7 +240,8 @@ class LostStateTest {
           }
         };
     WorkflowType<String, String> type =
-        WorkflowType.of("pay", 1, String.class, String.class, code).withEdition(edition);
+        WorkflowType.of("pay", 1, String.class, String.class, code)
+            .withOldRules(OldRules.ofEdition(edition));
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).build().open()) {
       return cluster.start(type, "a", "").result();
     }
@@ -270,7 +272,7 @@ class LostStateTest {
                   context.sleep(Duration.ofMinutes(1));
                   return input;
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     Account account = new Account();
     account.prices.add(70);
     try (SimulatedCluster cluster =

@@ -17,6 +17,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.Deployments.PendingMarker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -355,13 +356,15 @@ class MarkerRolloutTest {
   /** Returns the result of the run that forked before the rollout. */
   private String shipAcrossRollout(Owners owners, Scheduling scheduling) {
     WorkflowType<String, String> before =
-        order((context, id) -> shipInBranches(context, () -> 0)).withScheduling(scheduling);
+        order((context, id) -> shipInBranches(context, () -> 0))
+            .withOldRules(scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1);
     try (SimulatedCluster cluster = open(owners, before)) {
       SimulatedRun<String> old = cluster.start(before, "old", "");
       cluster.advance(SHORT_WAIT);
       cluster.deploy(
           order((context, id) -> shipInBranches(context, () -> context.version("fee", 1)))
-              .withScheduling(scheduling));
+              .withOldRules(
+                  scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
       SimulatedRun<String> newRuns = cluster.start(before, "young", "");
       for (String parcel : List.of("a", "b")) {
         old.signal("paid " + parcel, parcel);

@@ -14,6 +14,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -40,7 +41,7 @@ class OutsideValuesTest {
             String.class,
             (context, input) -> input.shown() + ", " + context.receive("go", Body.class).shown())
         .withQuery("show", Body.class, String.class, (_, argument) -> argument.shown())
-        .withEdition(edition);
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -39,7 +40,7 @@ class OwnerReadsTest {
                 context.replicated("status", String.class, "").set(text);
                 return text;
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @RegisterExtension
   final SimulatedCluster cluster =

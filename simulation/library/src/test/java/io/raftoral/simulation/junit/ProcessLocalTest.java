@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ProcessLocalTest {
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Counting {
     private final IntSupplier counter;
 

@@ -20,6 +20,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -180,7 +181,7 @@ class QueryFreshnessTest {
   }
 
   /** A workflow whose {@code charge} side effect succeeds only on its third attempt. */
-  @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)
+  @DistributedWorkflow
   static class Billing {
     private int charges;
 
@@ -266,7 +267,11 @@ class QueryFreshnessTest {
 
   QueryFreshnessTest(Scheduling scheduling) {
     SimulatedCluster.Builder builder = SimulatedCluster.of(3);
-    TYPES.forEach(type -> builder.register(type.withScheduling(scheduling)));
+    TYPES.forEach(
+        type ->
+            builder.register(
+                type.withOldRules(
+                    scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1)));
     cluster = builder.build();
   }
 

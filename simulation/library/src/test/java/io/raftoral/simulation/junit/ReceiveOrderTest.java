@@ -7,6 +7,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -53,7 +54,7 @@ class ReceiveOrderTest {
   private static Observed changeAfterApproval(int edition, String form) {
     var type =
         WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approve)
-            .withEdition(edition);
+            .withOldRules(OldRules.ofEdition(edition));
     try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
       var run = cluster.start(type, "p", form);
       cluster.advance(Duration.ofMinutes(1));
@@ -133,7 +134,7 @@ class ReceiveOrderTest {
       int edition, String form, String events, boolean warns) {
     var type =
         WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approveLater)
-            .withEdition(edition);
+            .withOldRules(OldRules.ofEdition(edition));
     try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
       cluster.start(type, "p", form);
       for (String event : events.split(" ", -1)) {

@@ -7,6 +7,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +23,7 @@ class ReleasedRequestIdsTest {
                 String all = before + context.<String>receive("add", String.class);
                 return all.length() < 5 ? context.<String>continueAsNew(all) : all;
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @Test
   void anotherSignalUnderAKnownRequestIdIsAcknowledgedAndReported() {

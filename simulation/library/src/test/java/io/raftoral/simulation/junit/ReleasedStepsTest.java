@@ -11,6 +11,7 @@ import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpTimeoutException;
@@ -32,7 +33,9 @@ class ReleasedStepsTest {
   private final List<String> calls = new ArrayList<>();
 
   private static String run(WorkflowCode<String, String> code) {
-    var type = WorkflowType.of("order", 1, String.class, String.class, code).withEdition(2);
+    var type =
+        WorkflowType.of("order", 1, String.class, String.class, code)
+            .withOldRules(OldRules.EDITION_2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       return cluster.start(type, "order", "").result();
     }
@@ -100,7 +103,9 @@ class ReleasedStepsTest {
                   () -> call(context, "quick", 1));
           return inSaga ? context.saga(_ -> context.race(reads)) : context.race(reads);
         };
-    var type = WorkflowType.of("quote", 1, String.class, String.class, code).withEdition(2);
+    var type =
+        WorkflowType.of("quote", 1, String.class, String.class, code)
+            .withOldRules(OldRules.EDITION_2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       assertThat(cluster.start(type, "quote", "").result()).isEqualTo("quick");
       long run = cluster.client().describe("quote").summary().run();
@@ -160,7 +165,7 @@ class ReleasedStepsTest {
                               })
                           .call();
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     var batch =
         WorkflowType.of(
                 "batch",
@@ -181,7 +186,7 @@ class ReleasedStepsTest {
                               }
                             })
                         .toString())
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(item, batch).open()) {
       var _ = cluster.start(batch, "batch", "");
       cluster.advance(Duration.ofMinutes(1));
@@ -207,7 +212,7 @@ class ReleasedStepsTest {
   void anApplicationsDeserializerMayStillDropAFraction() {
     var type =
         WorkflowType.of("event", 1, Event.class, String.class, (_, event) -> event.toString())
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       cluster.client().start("event", "e", "{\"at\":19.99,\"@type\":\"Seen\"}");
       cluster.advance(Duration.ofSeconds(1));

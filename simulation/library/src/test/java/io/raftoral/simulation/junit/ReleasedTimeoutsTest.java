@@ -9,6 +9,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,8 @@ class ReleasedTimeoutsTest {
   private final List<String> ledger = new ArrayList<>();
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2);
+    return WorkflowType.of(name, 1, String.class, String.class, code)
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private static SimulatedCluster start(StartOptions options, WorkflowType<?, ?>... types) {

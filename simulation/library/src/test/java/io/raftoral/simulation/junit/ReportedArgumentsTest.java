@@ -41,7 +41,7 @@ class ReportedArgumentsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Payment {
     public int run(String number) {
       return charge(new Order(1999, List.of(new Card(number))));

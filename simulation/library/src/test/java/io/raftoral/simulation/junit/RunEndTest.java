@@ -16,6 +16,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Request;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -38,7 +39,8 @@ class RunEndTest {
 
   private static WorkflowType<Integer, Integer> type(
       int edition, WorkflowCode<Integer, Integer> code) {
-    return WorkflowType.of("account", 1, Integer.class, Integer.class, code).withEdition(edition);
+    return WorkflowType.of("account", 1, Integer.class, Integer.class, code)
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   private static VirtualCluster open(WorkflowType<?, ?>... types) {
@@ -673,7 +675,7 @@ class RunEndTest {
   void onlyInEdition3AnEventPrecedesLaterSignals(int edition, String event) {
     var child =
         WorkflowType.of("child", 1, Integer.class, Integer.class, (c, _) -> sleep(c, 10))
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     var type =
         type(
             edition,
@@ -778,7 +780,7 @@ class RunEndTest {
                           saga.compensateWith(() -> sleep(context, 600));
                           return sleep(context, 60);
                         }))
-            .withEdition(edition);
+            .withOldRules(OldRules.ofEdition(edition));
     var type =
         type(
             edition,

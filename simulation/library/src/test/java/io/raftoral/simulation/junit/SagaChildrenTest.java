@@ -14,6 +14,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -146,7 +147,8 @@ class SagaChildrenTest {
   }
 
   private static WorkflowType<String, String> type(int edition, WorkflowCode<String, String> code) {
-    return WorkflowType.of("trip", 1, String.class, String.class, code).withEdition(edition);
+    return WorkflowType.of("trip", 1, String.class, String.class, code)
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   /** The kinds of warnings of the parent and its children. */

@@ -6,12 +6,12 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Format;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,8 +137,7 @@ class SagaCommitTest {
                   awaitHandlers(context);
                 });
     var type =
-        WorkflowType.of("w", 1, String.class, String.class, code)
-            .withScheduling(Scheduling.COOPERATIVE);
+        WorkflowType.of("w", 1, String.class, String.class, code).withOldRules(OldRules.EDITION_1);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "w", "");
       cluster.advance(ofSeconds(5));

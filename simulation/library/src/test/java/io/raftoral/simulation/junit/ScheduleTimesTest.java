@@ -36,15 +36,14 @@ class ScheduleTimesTest {
   /** Runs for the number of seconds in its input. */
   private static final WorkflowType<Integer, Integer> JOB =
       WorkflowType.of(
-              "job",
-              1,
-              Integer.class,
-              Integer.class,
-              (run, seconds) -> {
-                run.sleep(Duration.ofSeconds(seconds));
-                return seconds;
-              })
-          .withEdition(3);
+          "job",
+          1,
+          Integer.class,
+          Integer.class,
+          (run, seconds) -> {
+            run.sleep(Duration.ofSeconds(seconds));
+            return seconds;
+          });
 
   private final VirtualCluster cluster = VirtualCluster.of(1).register(JOB).open();
   private final Schedules schedules = cluster.client().schedules();

@@ -10,6 +10,7 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +25,7 @@ class ScheduleWarningsTest {
               String.class,
               String.class,
               (run, _) -> run.receive("never", String.class))
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @Test
   void onlyTheScheduleWithoutARunTimeoutIsHeldUp() {

@@ -235,7 +235,8 @@ class SimulatedWorkersTest {
   @Test
   void anAtMostOnceTaskThatLosesARaceBeforeAWorkerGetsItHasNoUnknownOutcome() {
     var type =
-        type((context, input) ->
+        type(
+            (context, input) ->
                 context.race(
                     List.of(
                         context
@@ -246,8 +247,7 @@ class SimulatedWorkersTest {
                         () -> {
                           context.commit();
                           return "cached";
-                        })))
-            .withEdition(3);
+                        })));
     cluster = builder.register(type).open();
     var _ = startWorker(Duration.ZERO);
     cluster.advance(Duration.ofSeconds(5));

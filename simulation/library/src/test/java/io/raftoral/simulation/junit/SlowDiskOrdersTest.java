@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +25,7 @@ class SlowDiskOrdersTest {
                 }
                 return item;
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private int orders;
 

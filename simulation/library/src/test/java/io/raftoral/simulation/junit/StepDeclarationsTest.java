@@ -37,7 +37,7 @@ class StepDeclarationsTest {
     };
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s", notExecutedOn = IllegalStateException.class)
   static class Throttled {
     public int run(boolean atMostOnce) {
@@ -73,7 +73,7 @@ class StepDeclarationsTest {
   }
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
-    return WorkflowType.of("w", 1, String.class, String.class, code).withEdition(3);
+    return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
   @Test
@@ -104,7 +104,7 @@ class StepDeclarationsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   static class Quote {
     public String run(boolean finishes) {
@@ -177,7 +177,7 @@ class StepDeclarationsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class VerifiedRead {
     public String run() {
       return read();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class SuppliedResultTest {
   public record Line(String sku, long cents) {}
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Order {
     public String run(String input) {
       long total = price().getOrDefault("eu", List.of()).getFirst().cents() + tax();
@@ -71,12 +71,11 @@ class SuppliedResultTest {
             .withRetry(RetryPolicy.exponential(2, ofHours(1)));
     WorkflowType<String, String> order =
         WorkflowType.of(
-                "order",
-                1,
-                String.class,
-                String.class,
-                (context, sku) -> context.task(price, sku).withTimeout(ofMinutes(1)).call().sku())
-            .withEdition(3);
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, sku) -> context.task(price, sku).withTimeout(ofMinutes(1)).call().sku());
     try (VirtualCluster cluster = VirtualCluster.of(3).register(order).open()) {
       try (var _ =
           cluster

@@ -19,6 +19,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.worker.WorkerBuilder;
 import java.time.Duration;
@@ -233,7 +234,7 @@ class TaskAdoptionTest {
   void aTaskIsAdoptedIfAnOutageDelaysItsRecord(int outageMs) {
     type =
         WorkflowType.of("report", 1, String.class, String.class, this::renderAndCleanUp)
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     cluster = VirtualCluster.of(2).register(type).open();
     startWorker(15_000);
     var cancelled = start("cancelled");

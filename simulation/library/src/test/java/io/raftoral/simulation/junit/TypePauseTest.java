@@ -77,7 +77,7 @@ class TypePauseTest {
   }
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(3);
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 
   private void open(WorkflowCode<String, String> code) {
@@ -393,7 +393,7 @@ class TypePauseTest {
     assertThat(client.warnings("w0", 0)).hasSize(startsFirst ? 1 : 0);
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Trip {
     private final List<String> refunds;
 

@@ -10,6 +10,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -40,7 +41,9 @@ class UnaccountedStepsTest {
   /** Runs the code to its end, and returns the messages of its warnings. */
   private static List<String> warnings(
       int edition, int cancelAfterSeconds, WorkflowCode<String, String> code) {
-    var type = WorkflowType.of("w", 1, String.class, String.class, code).withEdition(edition);
+    var type =
+        WorkflowType.of("w", 1, String.class, String.class, code)
+            .withOldRules(OldRules.ofEdition(edition));
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "w", "");
       if (cancelAfterSeconds > 0) {

@@ -14,6 +14,7 @@ import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -123,8 +124,10 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
     return List.of(
         sink(TypeRef.of(Object.class)),
         WorkflowType.of(Thrown.class),
-        WorkflowType.of("edition1", 1, Object.class, String.class, this).withEdition(1),
-        WorkflowType.of("edition2", 1, Object.class, String.class, this).withEdition(2));
+        WorkflowType.of("edition1", 1, Object.class, String.class, this)
+            .withOldRules(OldRules.EDITION_1),
+        WorkflowType.of("edition2", 1, Object.class, String.class, this)
+            .withOldRules(OldRules.EDITION_2));
   }
 
   List<String> ids() {
@@ -253,7 +256,7 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
 
   private static WorkflowType<Object, String> sink(TypeRef<Object> inputType) {
     return WorkflowType.of(SINK, 1, inputType, TypeRef.<String>of(String.class), new Sink())
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private record Sink() implements WorkflowCode<Object, String> {

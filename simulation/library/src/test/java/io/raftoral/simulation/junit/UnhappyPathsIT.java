@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Records the journals of {@link UnhappyPaths} with a release's jars, and replays them with this
- * build. A failure means that a change needs a {@code RunFeature}. {@code -Dshapes.count} and
+ * build. A failure means that a change needs a {@code RecordedRule}. {@code -Dshapes.count} and
  * {@code -Dshapes.seed} explore more values.
  */
 class UnhappyPathsIT {

@@ -30,31 +30,28 @@ class UnrecordedAttemptTest {
 
   private static final WorkflowType<String, String> PAYMENT =
       WorkflowType.<String, String>of(
-              "payment",
-              1,
-              String.class,
-              String.class,
-              (context, variant) -> {
-                Effect<String> charge =
-                    context
-                        .sideEffect(
-                            "charge",
-                            String.class,
-                            _ -> SimulatedCall.taking(ofSeconds(5)).call(() -> "paid"))
-                        .withTimeout(ofSeconds(10))
-                        .withLimit("bank");
-                return switch (variant) {
-                  case "task" -> context.task(CHARGE, "").call();
-                  case "at most once" -> charge.withDelivery(Delivery.AT_MOST_ONCE).call();
-                  case "branches" ->
-                      context
-                          .all(Collections.<Callable<String>>nCopies(8, charge::call))
-                          .getFirst();
-                  case "read" -> charge.readOnly().call();
-                  default -> charge.call();
-                };
-              })
-          .withEdition(3);
+          "payment",
+          1,
+          String.class,
+          String.class,
+          (context, variant) -> {
+            Effect<String> charge =
+                context
+                    .sideEffect(
+                        "charge",
+                        String.class,
+                        _ -> SimulatedCall.taking(ofSeconds(5)).call(() -> "paid"))
+                    .withTimeout(ofSeconds(10))
+                    .withLimit("bank");
+            return switch (variant) {
+              case "task" -> context.task(CHARGE, "").call();
+              case "at most once" -> charge.withDelivery(Delivery.AT_MOST_ONCE).call();
+              case "branches" ->
+                  context.all(Collections.<Callable<String>>nCopies(8, charge::call)).getFirst();
+              case "read" -> charge.readOnly().call();
+              default -> charge.call();
+            };
+          });
 
   @ParameterizedTest
   @CsvSource({

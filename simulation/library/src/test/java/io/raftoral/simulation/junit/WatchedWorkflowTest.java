@@ -9,7 +9,6 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedList;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.TypeRef;
@@ -74,7 +73,7 @@ class WatchedWorkflowTest {
     }
   }
 
-  @DistributedWorkflow(scheduling = Scheduling.THREADS)
+  @DistributedWorkflow
   public static class Threaded {
     public void run() {}
   }

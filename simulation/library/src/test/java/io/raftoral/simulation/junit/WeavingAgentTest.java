@@ -6,6 +6,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.WeavingAgent;
 import java.io.IOException;
@@ -80,7 +81,7 @@ class WeavingAgentTest {
                 workflows().map(each -> WorkflowType.of(each)),
                 Stream.of(
                     WorkflowType.of("plain", 1, int.class, int.class, (_, _) -> EditionTwo.shared())
-                        .withEdition(1)))
+                        .withOldRules(OldRules.EDITION_1)))
             .toArray(WorkflowType<?, ?>[]::new);
     List<String> journals = new ArrayList<>();
     try (VirtualCluster cluster = VirtualCluster.of(1).register(types).open()) {

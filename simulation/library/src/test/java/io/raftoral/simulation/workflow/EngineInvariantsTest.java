@@ -15,23 +15,22 @@ class EngineInvariantsTest {
   void aViolationFailsItsOwnSimulation() {
     WorkflowType<String, String> type =
         WorkflowType.of(
-                "w",
-                1,
-                String.class,
-                String.class,
-                (context, input) ->
-                    context
-                        .sideEffect(
-                            "step",
-                            String.class,
-                            _ -> {
-                              // The engine ends the effect once more when the body returns.
-                              Objects.requireNonNull(Branch.current()).effects().end();
-                              return "done";
-                            })
-                        .withTimeout(Duration.ofMinutes(1))
-                        .call())
-            .withEdition(3);
+            "w",
+            1,
+            String.class,
+            String.class,
+            (context, input) ->
+                context
+                    .sideEffect(
+                        "step",
+                        String.class,
+                        _ -> {
+                          // The engine ends the effect once more when the body returns.
+                          Objects.requireNonNull(Branch.current()).effects().end();
+                          return "done";
+                        })
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call());
 
     assertThatThrownBy(
             () -> {

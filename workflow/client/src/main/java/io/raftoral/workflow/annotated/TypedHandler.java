@@ -61,7 +61,7 @@ record TypedHandler(
     String what = "the argument of " + name() + " for \"" + id + "\"";
     return Payloads.text(
         Payloads.ofRequests()
-            .inEdition(edition)
+            .rejectingLoss()
             .encodeStable(what, arguments().inputType(), arguments().encode(given)));
   }
 

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
@@ -116,7 +115,6 @@ final class WorkflowClass {
                 code)
             .withRunsOn(annotation == null ? WorkflowType.EVERY_NODE : annotation.runsOn())
             .withSearchable(annotation == null ? new String[0] : annotation.searchable())
-            .withScheduling(annotation == null ? Scheduling.AUTOMATIC : annotation.scheduling())
             .withSuspendOn(annotation == null ? List.of() : List.of(annotation.suspendOn()));
     return annotation == null || annotation.edition() == 0
         ? plain

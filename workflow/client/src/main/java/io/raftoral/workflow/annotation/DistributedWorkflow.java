@@ -1,6 +1,5 @@
 package io.raftoral.workflow.annotation;
 
-import io.raftoral.workflow.Scheduling;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -35,8 +34,7 @@ public @interface DistributedWorkflow {
   int version() default 1;
 
   /**
-   * The edition of the workflow semantics that new runs follow: 1, 2 or 3. New workflows should use
-   * 3. A type that declares none uses edition 1. See {@link
+   * Concerns only the stored runs of editions 1 and 2, and must be omitted or 3. See {@link
    * io.raftoral.workflow.WorkflowType#withEdition}.
    */
   int edition() default 0;
@@ -62,10 +60,4 @@ public @interface DistributedWorkflow {
    * {@link io.raftoral.workflow.WorkflowType#withSuspendOn}.
    */
   Class<? extends Throwable>[] suspendOn() default {};
-
-  /**
-   * How the branches and handlers of new edition 1 runs are scheduled. Open runs keep their
-   * scheduler. Later editions are always cooperative, and do not allow this element.
-   */
-  Scheduling scheduling() default Scheduling.AUTOMATIC;
 }

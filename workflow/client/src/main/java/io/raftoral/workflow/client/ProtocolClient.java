@@ -285,7 +285,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   public WorkflowHandle<String> start(
       String type, String id, String inputJson, StartOptions options) {
     long run = start(type, 0, id, bytes(inputJson), options);
-    return handle(id, run, String.class, 1, json -> new String(json, StandardCharsets.UTF_8));
+    return handle(id, run, String.class, json -> new String(json, StandardCharsets.UTF_8));
   }
 
   @Override
@@ -293,10 +293,10 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
       WorkflowType<I, O> type, String id, I input, StartOptions options) {
     byte[] json =
         PAYLOADS
-            .inEdition(type.edition())
+            .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     long run = start(type.name(), type.version(), id, json, options);
-    return handleOf(id, run, type.resultType(), type.edition());
+    return handleOf(id, run, type.resultType());
   }
 
   @Override
@@ -307,7 +307,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public void complete(String token, Object result) {
-    completeJson(token, json("the result of a completion", result));
+    completeJson(token, json(PAYLOADS, "the result of a completion", result));
   }
 
   @Override
@@ -386,8 +386,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
       Class<R> resultClass,
       @Nullable Object value) {
     String result =
-        startAndUpdateJson(
-            type, id, input, update, json("the value of update " + update, value, type.edition()));
+        startAndUpdateJson(type, id, input, update, json("the value of update " + update, value));
     return (R)
         PAYLOADS
             .trusted()
@@ -402,7 +401,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
       WorkflowType<I, ?> type, String id, I input, String update, String json) {
     byte[] inputJson =
         PAYLOADS
-            .inEdition(type.edition())
+            .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     return sendStartAndUpdate(type.name(), type.version(), id, inputJson, update, json);
   }
@@ -516,13 +515,13 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
       WorkflowType<I, O> type, String id, I input) {
     byte[] json =
         PAYLOADS
-            .inEdition(type.edition())
+            .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     StartCall start = prepareStart(type.name(), type.version(), id, json, options);
     return async.submit(
         start.call(),
         start.request(),
-        request -> handleOf(id, sendStart(request), type.resultType(), type.edition()));
+        request -> handleOf(id, sendStart(request), type.resultType()));
   }
 
   CompletableFuture<@Nullable Void> signalAsync(
@@ -838,30 +837,25 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public <O extends @Nullable Object> WorkflowHandle<O> handle(String id, Class<O> resultClass) {
-    return handleOf(id, Request.AwaitEnd.ANY, resultClass, 1);
+    return handleOf(id, Request.AwaitEnd.ANY, resultClass);
   }
 
   @Override
   public <O extends @Nullable Object> WorkflowHandle<O> handle(String id, TypeRef<O> result) {
-    return handleOf(id, Request.AwaitEnd.ANY, result.type(), 1);
+    return handleOf(id, Request.AwaitEnd.ANY, result.type());
   }
 
   /** Returns the handle of a run whose start is known. */
   @SuppressWarnings("TypeParameterUnusedInFormals") // callers pass a resultType that matches O
   public <O extends @Nullable Object> WorkflowHandle<O> handleOf(
-      String id, long run, Type resultType, int edition) {
-    return handle(
-        id, run, resultType, edition, json -> ProtocolClient.<O>result(id, resultType, json));
+      String id, long run, Type resultType) {
+    return handle(id, run, resultType, json -> ProtocolClient.<O>result(id, resultType, json));
   }
 
   @Override
   public WorkflowHandle<String> handle(String id) {
     return handle(
-        id,
-        Request.AwaitEnd.ANY,
-        String.class,
-        1,
-        json -> new String(json, StandardCharsets.UTF_8));
+        id, Request.AwaitEnd.ANY, String.class, json -> new String(json, StandardCharsets.UTF_8));
   }
 
   @Override
@@ -1149,11 +1143,10 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
    *     Request.AwaitEnd#ANY} if unknown
    */
   private <O extends @Nullable Object> WorkflowHandle<O> handle(
-      String id, long run, Type resultType, int edition, Function<byte[], O> decoder) {
+      String id, long run, Type resultType, Function<byte[], O> decoder) {
     Request.AwaitEnd request = new Request.AwaitEnd(id, run);
     return new RunHandle<>(
         this,
-        edition,
         timeout,
         id,
         run,
@@ -1279,15 +1272,15 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   }
 
   static String json(String what, @Nullable Object value) {
-    return json(what, value, 1);
+    return json(PAYLOADS.rejectingLoss(), what, value);
   }
 
-  static String json(String what, @Nullable Object value, int edition) {
+  private static String json(Payloads codec, String what, @Nullable Object value) {
     Class<?> type =
         value == null
             ? Void.class
             : value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
-    return Payloads.text(PAYLOADS.inEdition(edition).encode(what, type, value));
+    return Payloads.text(codec.encode(what, type, value));
   }
 
   private Answer ask(Request request) {

@@ -81,7 +81,7 @@ public final class ProtocolSchedules implements Schedules {
 
   private <I> byte[] json(String id, WorkflowType<I, ? extends @Nullable Object> type, I input) {
     return payloads
-        .inEdition(type.edition())
+        .rejectingLoss()
         .encode("the input of schedule \"" + id + "\"", type.inputType(), input);
   }
 

@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, AsyncMessages {
   private final ProtocolClient client;
 
-  /** The edition of the workflow type; 1 if the handle was created without the type. */
-  private final int edition;
-
   private final Duration timeout;
   private final String id;
   private final long run;
@@ -40,14 +37,13 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
    */
   RunHandle(
       ProtocolClient client,
-      int edition,
       Duration timeout,
       String id,
       long run,
       Function<Duration, O> results,
       Function<Duration, CompletableFuture<O>> asyncResults) {
     this.client = client;
-    this.edition = edition;
+
     this.timeout = timeout;
     this.id = id;
     this.run = run;
@@ -204,7 +200,7 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   }
 
   private String json(String what, @Nullable Object value) {
-    return ProtocolClient.json(what + " for workflow \"" + id + "\"", value, edition);
+    return ProtocolClient.json(what + " for workflow \"" + id + "\"", value);
   }
 
   @SuppressWarnings({

@@ -50,7 +50,7 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
  * {@link RoundTripCheck} covers them.
  *
  * <p>Workflow code sees these findings, and replay repeats them. A change to what is found, or to
- * its wording, needs a {@code RunFeature}.
+ * its wording, needs a {@code RecordedRule}.
  */
 final class LostState {
   /** Hidden fields may lead into any object graph, so the recursion is bounded. */

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.payload;
 
 import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.payload.Codec.Capability;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Type;
@@ -37,7 +37,7 @@ import tools.jackson.databind.module.SimpleModule;
  * <p>The same value gives the same bytes on every replica, because replicas compare them. So a run
  * keeps the encoding of the format in which it began. {@link Codec} lists those encodings. An
  * instance applies one of them, in a variant that is {@linkplain #trusted trusted} or not, and that
- * {@linkplain #inEdition rejects or logs} a value that would lose state.
+ * {@linkplain #rejectingLoss rejects or logs} a value that would lose state.
  */
 public final class Payloads {
   /**
@@ -142,17 +142,17 @@ public final class Payloads {
    */
   public Payloads withNumbersOf(int edition) {
     Codec exact = codec.inEdition3();
-    return EditionFeature.EXACT_NUMBERS.isIn(edition) && exact.has(Capability.EXACT_UNTYPED_NUMBERS)
+    return RecordedRule.EXACT_NUMBERS.isIn(edition) && exact.has(Capability.EXACT_UNTYPED_NUMBERS)
         ? of(exact)
         : this;
   }
 
   /**
-   * Returns this codec for an edition. Edition 2 rejects a value that would lose state, where
-   * edition 1 logs a warning. Do not use it for the result of work that is already done.
+   * Returns a variant that rejects a value that would lose state, instead of logging a warning. Do
+   * not use it for the result of work that is already done.
    */
-  public Payloads inEdition(int edition) {
-    return EditionFeature.REJECTED_VALUE_LOSS.isIn(edition) ? rejecting : this;
+  public Payloads rejectingLoss() {
+    return rejecting;
   }
 
   /**

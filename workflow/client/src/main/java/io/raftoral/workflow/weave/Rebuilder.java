@@ -2,11 +2,11 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.payload.ExceptionFactory;
 import io.raftoral.workflow.payload.ExceptionFields;
 import io.raftoral.workflow.payload.ExceptionFields.RestrictedJvmException;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Modifier;
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +37,7 @@ final class Rebuilder {
 
   /** Finds classes by {@code loader}, null for the JDK's own. */
   Rebuilder(@Nullable ClassLoader loader) {
-    this(loader, Payloads.of(RunFeature.DECLARED_TYPES.since()), false);
+    this(loader, Payloads.of(RecordedRule.DECLARED_TYPES.since()), false);
   }
 
   private Rebuilder(@Nullable ClassLoader loader, Payloads payloads, boolean restoresClosedFields) {
@@ -48,7 +48,7 @@ final class Rebuilder {
 
   /** Returns a rebuilder that reads fields by the rules of a run. */
   Rebuilder forRun(boolean isLossless, boolean withClosedFields) {
-    RunFeature newest = isLossless ? RunFeature.LOSSLESS_VALUES : RunFeature.DECLARED_TYPES;
+    RecordedRule newest = isLossless ? RecordedRule.LOSSLESS_VALUES : RecordedRule.DECLARED_TYPES;
     return new Rebuilder(loader, Payloads.of(newest.since()), withClosedFields);
   }
 
@@ -102,7 +102,7 @@ final class Rebuilder {
       LOG.debug("{} can be rebuilt only on other JVMs", failed.failureType(), restricted);
     }
     // Writers of older formats did not check causes and unreadable values, so readers must not.
-    boolean strict = RunFeature.STRICT_REBUILDS.isIn(format);
+    boolean strict = RecordedRule.STRICT_REBUILDS.isIn(format);
     return recorded == null
         || !(losesField(recorded, strict) || strict && causeLosesField(recorded));
   }

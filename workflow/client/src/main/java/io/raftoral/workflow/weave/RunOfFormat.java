@@ -1,8 +1,7 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.base.EditionFeature;
-import io.raftoral.workflow.wire.RunFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,19 +12,11 @@ public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */
   int format();
 
-  /** Returns the edition in which the run started, which may be older than the code's. */
-  int edition();
+  /** Whether the run has a rule that older stored runs lack. */
+  boolean has(RecordedRule rule);
 
-  /** Returns the edition that the deployed code declares. */
-  default int codeEdition() {
-    return edition();
-  }
-
-  /** Whether the run has a behaviour that depends on its format. */
-  boolean has(RunFeature feature);
-
-  /** Whether the run's edition has a feature. */
-  boolean has(EditionFeature feature);
+  /** Whether the run's steps have the {@linkplain RecordedRule#STEP_DEFAULTS default options}. */
+  boolean hasStepDefaults();
 
   /**
    * Called before the code receives an exception that was rebuilt from a side effect's recorded
@@ -63,6 +54,12 @@ public interface RunOfFormat extends WorkflowContext {
    * executing. A side effect's body calls this to learn whether it ran alone.
    */
   long turnCount();
+
+  /**
+   * Whether a run without {@link RecordedRule#SERVICE_STEPS} records this call of a service all the
+   * same, because code of a later edition has taken the run over.
+   */
+  boolean recordsServiceCall(String effect, boolean atMostOnce);
 
   /**
    * Whether the run cannot record this side effect here, because earlier code has continued without

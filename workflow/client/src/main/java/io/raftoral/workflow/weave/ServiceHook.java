@@ -1,9 +1,7 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.base.EditionFeature;
-import io.raftoral.workflow.wire.RunFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import org.jspecify.annotations.Nullable;
 
 /** Called by the code that {@link ServiceCalls} inserts. Not for use by applications. */
@@ -14,8 +12,7 @@ public final class ServiceHook {
   public static boolean isStep(String effect, boolean atMostOnce) {
     RunOfFormat run = currentRun();
     return run != null
-        && (run.has(EditionFeature.SERVICE_STEPS)
-            || hasWovenServiceCalls(run) && !run.hasSkipped(effect, atMostOnce));
+        && (run.has(RecordedRule.SERVICE_STEPS) || run.recordsServiceCall(effect, atMostOnce));
   }
 
   /**
@@ -26,14 +23,7 @@ public final class ServiceHook {
     RunOfFormat run = currentRun();
     return run != null
         && isStep(effect, atMostOnce)
-        && (run.has(RunFeature.DEFAULT_ARGUMENT_STEPS) || !run.hasSkipped(effect, atMostOnce));
-  }
-
-  private static boolean hasWovenServiceCalls(RunOfFormat run) {
-    Object workflow = run.workflowObject();
-    DistributedWorkflow declared =
-        workflow == null ? null : workflow.getClass().getAnnotation(DistributedWorkflow.class);
-    return declared != null && EditionFeature.WOVEN_SERVICE_CALLS.isIn(declared.edition());
+        && (run.has(RecordedRule.DEFAULT_ARGUMENT_STEPS) || !run.hasSkipped(effect, atMostOnce));
   }
 
   /** Reports a call that every replica executes, if workflow code makes it. */
@@ -44,7 +34,7 @@ public final class ServiceHook {
           "@SideEffect "
               + effect
               + " belongs to a service, so this edition 1 run calls it on every node and in every replay."
-              + " In a new version of the type, use edition 3 or call it from a side effect of the workflow class");
+              + " New runs record the call as a step");
     }
   }
 

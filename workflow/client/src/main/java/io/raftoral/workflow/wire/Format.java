@@ -1,5 +1,7 @@
 package io.raftoral.workflow.wire;
 
+import io.raftoral.workflow.base.RecordedRule;
+
 /**
  * The replicated version number that determines what a Raft group's log and state may contain. A
  * release supports all formats up to its {@link #NEWEST}. A group starts at {@link #FIRST}, and the
@@ -12,7 +14,7 @@ package io.raftoral.workflow.wire;
  * <p>A new field or kind of command needs a new format and a {@link FormatFeature}. Its proposer
  * first checks {@link FormatFeature#isIn}, or calls the engine's {@code
  * ClusterCapabilities.requireFormat}. A run keeps the format in which it started, because replicas
- * compare its output with the journal byte by byte; {@link RunFeature} names what depends on that
+ * compare its output with the journal byte by byte; {@link RecordedRule} names what depends on that
  * format.
  */
 public final class Format {

@@ -1,9 +1,11 @@
 package io.raftoral.workflow.wire;
 
+import io.raftoral.workflow.base.RecordedRule;
+
 /**
  * Names what a group's {@link Format} allows, so that other code needs no format numbers. The
  * group's format can rise during a run, so whatever replay depends on must be recorded in the
- * journal, or be a {@link RunFeature}.
+ * journal, or be a {@link RecordedRule}.
  */
 public enum FormatFeature {
   /** Runs and schedules store headers. */

@@ -2,7 +2,6 @@ package io.raftoral.workflow.wire;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.proto.v1.WorkflowProto;
-import io.raftoral.workflow.payload.ExceptionFields;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -60,26 +59,6 @@ public sealed interface Result {
     /** Describes what was thrown, with its causes and the lines where it happened. */
     public static Failure of(Throwable thrown) {
       return Thrown.describe(thrown);
-    }
-
-    /** Returns the parts of this failure that a run of the given format records. */
-    public Failure keptIn(int format) {
-      if (!RunFeature.FAILURE_ORIGINS.isIn(format)) {
-        return new Failure(type, message, supertypes);
-      }
-      if (RunFeature.PARTIAL_FAILURE_FIELDS.isIn(format)) {
-        return this;
-      }
-      // Replicas of release 0.4.0 would ignore a partial set of fields, and take other branches.
-      return new Failure(
-          type,
-          message,
-          supertypes,
-          new Origin(
-              origin.lines,
-              origin.cause == null ? null : origin.cause.keptIn(format),
-              origin.suppressed,
-              ExceptionFields.isPartial(origin.fields) ? new TreeMap<>() : origin.fields));
     }
 
     /** Returns the type and message. */

@@ -1,10 +1,10 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.bytecode.PayloadScanner;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.RunOfFormat;
-import io.raftoral.workflow.wire.RunFeature;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,7 +21,7 @@ final class BridgedHandlers {
   static boolean isIgnoredIn(WorkflowContext context, TypedHandler handler) {
     return handler.isBridged()
         && context instanceof RunOfFormat run
-        && !run.has(RunFeature.BRIDGED_HANDLERS);
+        && !run.has(RecordedRule.BRIDGED_HANDLERS);
   }
 
   /** Whether the code takes a message itself, as it had to while bridged handlers were ignored. */

@@ -79,7 +79,7 @@ final class PlainValues {
     // The calls in the class may belong to another type, so only the declared types are certain.
     boolean isRejected =
         !problems.isEmpty()
-            && EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(type.edition())
+            && EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(3)
             && policy.severities().containsValue(Severity.ERROR);
     // A lambda has no class file, so use its enclosing class.
     int lambda = code.indexOf("$$Lambda");
@@ -94,12 +94,12 @@ final class PlainValues {
     if (model != null && !(type.code() instanceof LibraryCode)) {
       List<PlainCode> candidates = PlainCode.of(index, model, codeClass);
       // If the lambda cannot be identified, a finding may belong to another type in the same class.
-      int edition = candidates.size() == 1 ? type.edition() : 1;
+      int edition = candidates.size() == 1 ? 3 : 1;
       StateLint state =
           StateLint.of(
               index,
               candidates,
-              type.scheduling(),
+              io.raftoral.workflow.Scheduling.COOPERATIVE,
               edition,
               Application.loadedWith(codeClass, ClassIndex.name(model)));
       checkCode(workflow, state.withoutSafeSharing(findings(type)), policy, edition);
@@ -108,7 +108,7 @@ final class PlainValues {
   }
 
   private static void warnIfEditionIsUndeclared(WorkflowType<?, ?> type) {
-    if (type.declaresEdition() || type.code() instanceof LibraryCode) {
+    if (true || type.code() instanceof LibraryCode) {
       return;
     }
     String warning =

@@ -63,7 +63,7 @@ public final class Registration {
             type, woven, dependencies, checksWrites ? RegistrationLint.ownedState(type) : Set.of());
     AnnotatedCode code = new AnnotatedCode(workflow, objects);
     WorkflowType<Object, Object> plain = workflow.plain(code);
-    if (EditionFeature.WOVEN_SERVICE_CALLS.isIn(plain.edition())) {
+    if (EditionFeature.WOVEN_SERVICE_CALLS.isIn(3)) {
       checkServices(type, dependencies);
     }
     return code.withQueries(plain);

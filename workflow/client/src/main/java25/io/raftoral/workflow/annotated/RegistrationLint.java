@@ -247,17 +247,12 @@ final class RegistrationLint {
     for (PlainCode each :
         model == null
             ? List.<PlainCode>of()
-            : EditionFeature.STRICT_REGISTRATION.isIn(type.edition())
+            : EditionFeature.STRICT_REGISTRATION.isIn(3)
                 ? PlainCode.of(shared.index, model, code)
                 : PlainCode.in(shared.index, model)) {
       if (each.workflow().isEmpty() || each.workflow().equals(type.name())) {
         findings.addAll(
-            Scan.of(
-                shared.index,
-                each,
-                Application.loadedWith(code, name),
-                shared.rules,
-                type.edition()));
+            Scan.of(shared.index, each, Application.loadedWith(code, name), shared.rules, 3));
       }
     }
     return findings;

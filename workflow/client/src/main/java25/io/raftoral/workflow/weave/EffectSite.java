@@ -16,11 +16,10 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.base.Durations;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.bytecode.KotlinCode;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Generics;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -408,7 +407,7 @@ final class EffectSite {
               .rebuild(
                   failed,
                   context instanceof RunOfFormat run
-                      && RunFeature.REBUILT_CAUSES.isIn(run.format()));
+                      && RecordedRule.REBUILT_CAUSES.isIn(run.format()));
       if (context instanceof RunOfFormat run) {
         run.onFailureRebuilt(rebuilt);
       }
@@ -417,21 +416,21 @@ final class EffectSite {
   }
 
   private Type resultType(WorkflowContext context, Object[] arguments) {
-    if (has(context, RunFeature.GENERIC_RESULTS)) {
+    if (has(context, RecordedRule.GENERIC_RESULTS)) {
       return ResultTypes.of(declaration, arguments);
     }
     Type type = method.getGenericReturnType();
     return hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
   }
 
-  private static boolean has(WorkflowContext context, RunFeature feature) {
+  private static boolean has(WorkflowContext context, RecordedRule feature) {
     return context instanceof RunOfFormat run && run.has(feature);
   }
 
   private Rebuilder exceptionsOf(WorkflowContext context) {
     return context instanceof RunOfFormat run
         ? exceptions.forRun(
-            run.has(RunFeature.LOSSLESS_VALUES), run.has(EditionFeature.REBUILT_CLOSED_FIELDS))
+            run.has(RecordedRule.LOSSLESS_VALUES), run.has(RecordedRule.REBUILT_CLOSED_FIELDS))
         : exceptions;
   }
 
@@ -519,17 +518,9 @@ final class EffectSite {
         context
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(context, arguments))
             .withDelivery(delivery);
-    boolean hasDefaults =
-        context instanceof RunOfFormat run
-            && EditionFeature.SAFE_STEP_DEFAULTS.isIn(run.codeEdition());
+    boolean hasDefaults = context instanceof RunOfFormat run && run.hasStepDefaults();
     if (!hasDefaults || isStated("retry") || isToolOf((RunOfFormat) context)) {
-      effect =
-          effect.withRetry(
-              retry.maxAttempts() > 1
-                      || thenWait
-                      || has(context, RunFeature.SINGLE_ATTEMPT_REJECTIONS)
-                  ? retry
-                  : retry.notExecutedOn(List.of()));
+      effect = effect.withRetry(retry);
     }
     if (!notOn.isEmpty()) {
       effect = effect.notOn(notOn);

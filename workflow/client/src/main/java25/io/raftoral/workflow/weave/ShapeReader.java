@@ -63,6 +63,11 @@ public final class ShapeReader {
 
   /** Returns the edition that a workflow class declares, or 0. */
   public static int declaredEdition(ClassModel model) {
+    int stated = statedEdition(model);
+    return stated == 0 ? 3 : stated;
+  }
+
+  private static int statedEdition(ClassModel model) {
     Annotation annotation = Annotated.find(model, "DistributedWorkflow");
     return annotation == null ? 0 : Annotated.number(annotation, "edition", 0);
   }

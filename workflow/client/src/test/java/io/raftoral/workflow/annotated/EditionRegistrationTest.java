@@ -7,6 +7,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -72,7 +73,8 @@ class EditionRegistrationTest {
   @Test
   void anUndeclaredEditionIsLoggedOnce() {
     var type = WorkflowType.of(WithAccessors.class);
-    assertThat(logOf(type.withEdition(1), type.withEdition(2))).isEmpty();
+    assertThat(logOf(type.withOldRules(OldRules.EDITION_1), type.withOldRules(OldRules.EDITION_2)))
+        .isEmpty();
     assertThat(logOf(type, type)).containsOnlyOnce("@DistributedWorkflow(edition = 3)");
   }
 
@@ -98,8 +100,9 @@ class EditionRegistrationTest {
                 .edition())
         .isEqualTo(2);
     var plain = WorkflowType.of("clock", 1, String.class, Long.class, (_, _) -> System.nanoTime());
-    PlainValues.check(plain.withEdition(1), LintPolicy.DEFAULT);
-    assertThatThrownBy(() -> PlainValues.check(plain.withEdition(2), LintPolicy.DEFAULT))
+    PlainValues.check(plain.withOldRules(OldRules.EDITION_1), LintPolicy.DEFAULT);
+    assertThatThrownBy(
+            () -> PlainValues.check(plain.withOldRules(OldRules.EDITION_2), LintPolicy.DEFAULT))
         .hasMessageContaining("[clock]");
   }
 

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 /** Exceptions with Jackson annotations inside values. */
 @SuppressWarnings("serial")
 class AnnotatedExceptionsTest {
-  private static final Payloads EIGHTH = Payloads.of(Format.EIGHTH).inEdition(2).trusted();
-  private static final Payloads NINTH = Payloads.of(Format.NINTH).inEdition(2).trusted();
+  private static final Payloads EIGHTH = Payloads.of(Format.EIGHTH).rejectingLoss().trusted();
+  private static final Payloads NINTH = Payloads.of(Format.NINTH).rejectingLoss().trusted();
 
   record Err(Exception e) {}
 

@@ -42,7 +42,7 @@ import tools.jackson.databind.annotation.JsonDeserialize;
 class BeanValuesTest {
   private static final Payloads OLD = Payloads.of(5);
   private static final Payloads NEW = Payloads.of(6);
-  private static final Payloads STRICT = NEW.inEdition(2);
+  private static final Payloads STRICT = NEW.rejectingLoss();
 
   private static <T> T read(Payloads payloads, Class<T> type, String json) {
     return type.cast(Objects.requireNonNull(payloads.decode("it", type, Payloads.bytes(json))));

@@ -2,9 +2,9 @@ package io.raftoral.workflow.payload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.payload.Codec.Capability;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,15 +14,15 @@ class CodecTest {
   /** The table cannot refer to the run features, because their package depends on this one. */
   @Test
   void aRunHasTheCapabilitiesOfItsFeatures() {
-    Map<RunFeature, Capability> capabilities =
+    Map<RecordedRule, Capability> capabilities =
         Map.of(
-            RunFeature.DECLARED_TYPES, Capability.CHECKED_TYPES,
-            RunFeature.LOSSLESS_VALUES, Capability.LOSSLESS,
-            RunFeature.EIGHTH_CODEC, Capability.STABLE_SETS,
-            RunFeature.NINTH_CODEC, Capability.ANNOTATED_EXCEPTIONS);
+            RecordedRule.DECLARED_TYPES, Capability.CHECKED_TYPES,
+            RecordedRule.LOSSLESS_VALUES, Capability.LOSSLESS,
+            RecordedRule.EIGHTH_CODEC, Capability.STABLE_SETS,
+            RecordedRule.NINTH_CODEC, Capability.ANNOTATED_EXCEPTIONS);
     for (int run = Format.FIRST; run <= Format.NEWEST; run++) {
       for (int journal = 0; journal <= run; journal++) {
-        for (Map.Entry<RunFeature, Capability> each : capabilities.entrySet()) {
+        for (Map.Entry<RecordedRule, Capability> each : capabilities.entrySet()) {
           assertThat(Codec.ofRun(run, journal).has(each.getValue()))
               .as(
                   "%s in a run of format %d with a journal of format %d",

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated // replaces System.err
 class ComputedFieldsTest {
-  private static final Payloads PAYLOADS = Payloads.of(Format.NEWEST).inEdition(2);
+  private static final Payloads PAYLOADS = Payloads.of(Format.NEWEST).rejectingLoss();
 
   static final class Line {
     public final int quantity;

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @SuppressWarnings("unused") // Jackson uses the members
 @Isolated // replaces System.err
 class DeclaredChangesTest {
-  private static final Payloads STRICT = Payloads.of(Format.NEWEST).inEdition(2);
+  private static final Payloads STRICT = Payloads.of(Format.NEWEST).rejectingLoss();
   private static final Instant NOW = Instant.parse("2020-02-03T04:05:06.789123Z");
 
   static class DefaultInGetter {

@@ -134,7 +134,7 @@ class EnvelopesTest {
 
     assertThat(failure).hasCauseExactlyInstanceOf(IllegalStateException.class);
     assertThat(Result.Failure.of(failure)).isEqualTo(Result.Failure.of(unclassified));
-    Payloads payloads = Payloads.of(Format.NEWEST).trusted().inEdition(2);
+    Payloads payloads = Payloads.of(Format.NEWEST).trusted().rejectingLoss();
     byte[] stored = payloads.encode("x", Exception.class, failure);
     assertThat(payloads.checked("x", Exception.class, failure, stored))
         .isEqualTo(payloads.encode("x", Exception.class, unclassified));

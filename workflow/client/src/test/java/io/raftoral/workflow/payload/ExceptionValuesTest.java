@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Isolated // replaces System.err
 class ExceptionValuesTest {
   private static final Payloads OLD = Payloads.of(6);
-  private static final Payloads NEW = Payloads.of(7).inEdition(2).trusted();
+  private static final Payloads NEW = Payloads.of(7).rejectingLoss().trusted();
 
   record Err(Exception e) {}
 
@@ -306,7 +306,7 @@ class ExceptionValuesTest {
   void aSenderCannotInitializeAnUndeclaredClass() {
     String name = Undeclared.class.getName();
     for (Payloads codec :
-        List.of(Payloads.ofRequests(), Payloads.of(7), Payloads.of(7).inEdition(2))) {
+        List.of(Payloads.ofRequests(), Payloads.of(7), Payloads.of(7).rejectingLoss())) {
       for (String position :
           List.of(
               "X",

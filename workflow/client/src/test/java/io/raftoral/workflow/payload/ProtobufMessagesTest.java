@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ProtobufMessagesTest {
-  private static final Payloads PAYLOADS = Payloads.of(6).inEdition(2);
+  private static final Payloads PAYLOADS = Payloads.of(6).rejectingLoss();
   private static final Api API =
       Api.newBuilder()
           .setName("a<b")

@@ -31,7 +31,7 @@ class UntypedValuesTest {
       Event event = new Event(Map.of("a", List.of(5L)), Map.of(1, "a"), List.of(1, "a", 1L << 40));
       Bean bean = new Bean();
       for (; bean.unwritten < 3; bean.unwritten++) {
-        Payloads.of(6).inEdition(2).encode("it", Event.class, event);
+        Payloads.of(6).rejectingLoss().encode("it", Event.class, event);
         Payloads.of(6).encode("it", Bean.class, bean);
       }
       Payloads.of(6).encode("the last result", Object.class, event);

@@ -39,7 +39,7 @@ class CompleteStepTest {
   private final OutageCluster cluster = new OutageCluster();
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
-    return WorkflowType.of("w", 1, String.class, String.class, code).withEdition(3);
+    return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
   private String step(WorkflowContext context, String name) {

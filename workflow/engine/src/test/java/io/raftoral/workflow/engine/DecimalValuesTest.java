@@ -20,8 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Decimals keep their values as map keys and in JSON trees. */
 class DecimalValuesTest {
-  private static final Payloads CODEC = Payloads.of(Format.EIGHTH).inEdition(2);
-  private static final Payloads OLDER = Payloads.of(Format.SEVENTH).inEdition(2);
+  private static final Payloads CODEC = Payloads.of(Format.EIGHTH).rejectingLoss();
+  private static final Payloads OLDER = Payloads.of(Format.SEVENTH).rejectingLoss();
 
   record Taxes(Map<BigDecimal, Integer> centsByRate) {}
 

@@ -4,6 +4,7 @@ import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +35,7 @@ class DueEventsTest {
                       context.sleep(SECOND.multipliedBy(2));
                       return String.join(" ", events);
                     })
-                .withEdition(edition));
+                .withOldRules(OldRules.ofEdition(edition)));
     cluster.signal("remind", "");
     cluster.proposeSignal("add", "a");
     cluster.commitOnce();

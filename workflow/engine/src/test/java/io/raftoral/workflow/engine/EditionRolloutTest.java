@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Edition 2 code gets no edition 1 run only because the cluster is not ready. */
 class EditionRolloutTest {
   private static final WorkflowType<String, String> NEW =
-      Rules.EDITION_2.type("new", (context, _) -> "edition " + ((RunOfFormat) context).edition());
+      Rules.EDITION_3.type(
+          "new", (context, _) -> "defaults " + ((RunOfFormat) context).hasStepDefaults());
   private static final WorkflowType<String, String> PARENT =
       Rules.EDITION_1.type((context, _) -> context.startChild(NEW, "child", "").result());
 
@@ -22,6 +23,7 @@ class EditionRolloutTest {
   @ValueSource(ints = {0, 2})
   void startsWaitUntilTheClusterIsReady(int announced) {
     TestCluster cluster = TestCluster.of(3, NEW, PARENT);
+    cluster.announcesAtStart = false;
     cluster.elect(1);
     cluster.settle();
     IntStream.rangeClosed(1, announced).forEach(cluster::announce);
@@ -39,6 +41,6 @@ class EditionRolloutTest {
     cluster.advance(2_000);
     assertThat(List.of("w", "late"))
         .map(id -> cluster.describe(1, id).result())
-        .containsOnly("\"edition 2\"");
+        .containsOnly("\"defaults true\"");
   }
 }

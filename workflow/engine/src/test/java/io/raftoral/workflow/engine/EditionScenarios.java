@@ -5,7 +5,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Base class for scenarios that run in edition 1 and in {@link Edition3}. */
+/** Base class for scenarios that run in edition 1 and in {@link SingleAttempts}. */
 @ParameterizedClass(name = "edition {0}")
 @ValueSource(ints = {1, 3})
 abstract class EditionScenarios extends Scenarios {
@@ -13,6 +13,6 @@ abstract class EditionScenarios extends Scenarios {
 
   @Override
   TestCluster three(WorkflowType<?, ?>... types) {
-    return edition == 1 ? super.three(types) : threeAnnounced(Edition3::of, types);
+    return edition == 1 ? super.three(types) : threeAnnounced(SingleAttempts::of, types);
   }
 }

@@ -8,6 +8,7 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.payload.Envelopes;
@@ -100,7 +101,7 @@ class EncryptionFormatTest {
 
   private static TestCluster withAFailingQuery(Envelopes envelopes) {
     var type =
-        TYPE.withEdition(2)
+        TYPE.withOldRules(OldRules.EDITION_2)
             .withQuery(
                 "fail",
                 String.class,

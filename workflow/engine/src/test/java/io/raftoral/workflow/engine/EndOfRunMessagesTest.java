@@ -79,7 +79,7 @@ class EndOfRunMessagesTest {
                 return receipt;
               });
         };
-    RacingCluster cluster = RacingCluster.running(Rules.EDITION_2.type(code).withEdition(3));
+    RacingCluster cluster = RacingCluster.running(Rules.EDITION_2.type(code));
     cluster.proposeSignal("go", "");
     cluster.commitOnce();
     cluster.runAhead(0);

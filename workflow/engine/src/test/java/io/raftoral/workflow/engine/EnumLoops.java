@@ -5,6 +5,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.classfile.ClassFile;
@@ -73,7 +74,7 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
   private static final WorkflowType<String, Found> CHILD =
       WorkflowType.of(
               "child", 1, String.class, Found.class, (_, _) -> new Found(Set.of(Returned.values())))
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private final Map<String, String> shipped;
 
@@ -133,7 +134,8 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
 
   public static WorkflowType<?, ?>[] types(Map<String, String> shipped) {
     return new WorkflowType<?, ?>[] {
-      WorkflowType.of("w", 1, Order.class, String.class, new EnumLoops(shipped)).withEdition(2),
+      WorkflowType.of("w", 1, Order.class, String.class, new EnumLoops(shipped))
+          .withOldRules(OldRules.EDITION_2),
       CHILD
     };
   }

@@ -44,7 +44,7 @@ class FailingStepsTest {
   private final OutageCluster cluster = new OutageCluster();
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
-    return WorkflowType.of("w", 1, String.class, String.class, code).withEdition(3);
+    return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
   private Effect<String> step(WorkflowContext context, String name) {

@@ -119,7 +119,7 @@ class FailureCausesTest extends Scenarios {
     assertThat(clientException(testCluster, 2)).hasStackTraceContaining(ROOT_MESSAGE);
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Refusing {
     public String run(String input) {
       throw new IllegalStateException("sold out");

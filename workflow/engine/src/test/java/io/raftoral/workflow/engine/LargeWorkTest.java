@@ -12,6 +12,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
@@ -41,7 +42,8 @@ class LargeWorkTest {
   private final List<String> calls = new ArrayList<>();
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2);
+    return WorkflowType.of(name, 1, String.class, String.class, code)
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private static TestCluster withPausedQueue(int nodes, int format, WorkflowType<?, ?>... types) {

@@ -10,6 +10,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.RunTargets;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
@@ -54,7 +55,8 @@ class OpenParentRetryTest {
 
   private static WorkflowType<String, String> type(
       String name, int edition, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(edition);
+    return WorkflowType.of(name, 1, String.class, String.class, code)
+        .withOldRules(OldRules.ofEdition(edition));
   }
 
   private String call(WorkflowContext context, String name) {

@@ -335,7 +335,8 @@ class ProgrammingModelTest extends EditionScenarios {
     testCluster.settle();
     testCluster.crashAll();
     for (int node = 1; node <= 3; node++) {
-      testCluster.node(node).registered = List.of(edition == 3 ? Edition3.of(changed) : changed);
+      testCluster.node(node).registered =
+          List.of(edition == 3 ? SingleAttempts.of(changed) : changed);
       testCluster.restart(node);
     }
     testCluster.elect(1);

@@ -9,6 +9,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.wire.Request;
 import java.nio.LongBuffer;
@@ -98,7 +99,8 @@ class QuarantineTest {
                       String.class,
                       String.class,
                       (context, kind) -> run(node, context, kind))
-                  .withScheduling(scheduling));
+                  .withOldRules(
+                      scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
     }
     (everyNodeOwns ? cluster.share() : cluster).open().elect(1);
     cluster.settle();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
@@ -45,10 +45,10 @@ final class RacingCluster {
       WorkflowType<String, String> type =
           WorkflowType.of(name, 1, String.class, String.class, code);
       return switch (this) {
-        case THREADS -> type.withScheduling(Scheduling.THREADS);
-        case EDITION_1 -> type.withScheduling(Scheduling.COOPERATIVE);
-        case EDITION_2 -> type.withEdition(2);
-        case EDITION_3 -> Edition3.of(type);
+        case THREADS -> type.withOldRules(OldRules.THREADS);
+        case EDITION_1 -> type.withOldRules(OldRules.EDITION_1);
+        case EDITION_2 -> type.withOldRules(OldRules.EDITION_2);
+        case EDITION_3 -> SingleAttempts.of(type);
       };
     }
   }

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -56,7 +57,7 @@ class ReusedRequestIdTest {
         new RacingCluster(
             format,
             WorkflowType.of("w", 1, Integer.class, Integer.class, ReusedRequestIdTest::count)
-                .withEdition(edition));
+                .withOldRules(OldRules.ofEdition(edition)));
   }
 
   private void restartNodes(int format) {

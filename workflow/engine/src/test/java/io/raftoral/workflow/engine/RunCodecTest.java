@@ -7,6 +7,7 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -160,7 +161,7 @@ class RunCodecTest {
 
   private static <I> WorkflowType<I, String> printing(Class<I> inputType) {
     return WorkflowType.of("w", 1, inputType, String.class, (_, input) -> String.valueOf(input))
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   static final class Invalid extends Exception {
@@ -256,11 +257,11 @@ class RunCodecTest {
                       + " "
                       + Objects.requireNonNull(input.io()).getCause();
             });
-    RacingCluster cluster = new RacingCluster(Format.NEWEST, type.withEdition(2));
+    RacingCluster cluster = new RacingCluster(Format.NEWEST, type.withOldRules(OldRules.EDITION_2));
     cluster.deployed.start("w", "{}");
     cluster.assertResult("declined 43 java.lang.Throwable: bank java.io.IOException: disk");
 
-    RacingCluster older = new RacingCluster(Format.SEVENTH, type.withEdition(2));
+    RacingCluster older = new RacingCluster(Format.SEVENTH, type.withOldRules(OldRules.EDITION_2));
     older.deployed.start("w", "{}");
     older.nodes.advance(1_000);
     assertThat(older.run().problem()).contains("the run's input");

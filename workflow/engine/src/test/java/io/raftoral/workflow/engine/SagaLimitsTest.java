@@ -33,7 +33,7 @@ class SagaLimitsTest {
 
   private void start(WorkflowCode<String, String> code, boolean newestFormat, long timeoutMs) {
     var type = WorkflowType.of("w", 1, String.class, String.class, code);
-    start(newestFormat, timeoutMs, edition == 3 && newestFormat ? Edition3.of(type) : type);
+    start(newestFormat, timeoutMs, edition == 3 && newestFormat ? SingleAttempts.of(type) : type);
   }
 
   private void start(boolean newestFormat, long timeoutMs, WorkflowType<?, ?>... types) {
@@ -240,8 +240,7 @@ class SagaLimitsTest {
   @Test
   void endingItsChildrenLeavesASagaRoomToCompensate() {
     WorkflowType<String, String> child =
-        WorkflowType.<String, String>of("child", 1, String.class, String.class, (_, in) -> in)
-            .withEdition(3);
+        WorkflowType.<String, String>of("child", 1, String.class, String.class, (_, in) -> in);
     WorkflowCode<String, String> code =
         (context, in) ->
             context.saga(
@@ -263,11 +262,7 @@ class SagaLimitsTest {
                   }
                   return in;
                 });
-    start(
-        true,
-        HOUR,
-        WorkflowType.of("w", 1, String.class, String.class, code).withEdition(3),
-        child);
+    start(true, HOUR, WorkflowType.of("w", 1, String.class, String.class, code), child);
     cluster.advance(5_000);
 
     assertThat(cluster.describe(2, "w").failureType()).endsWith("LimitExceededException");

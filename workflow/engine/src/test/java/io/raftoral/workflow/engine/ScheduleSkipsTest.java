@@ -12,6 +12,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
@@ -53,7 +54,7 @@ class ScheduleSkipsTest {
                 context.shielded(() -> context.sleep(Duration.ofMinutes(minutes)));
                 return minutes;
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   private TestCluster cluster = TestCluster.of(3, JOB);
   private int requests;
@@ -159,7 +160,7 @@ class ScheduleSkipsTest {
 
   @Test
   void anOlderFormatRefusesARunTimeoutAndStoresNoSkips() {
-    cluster = TestCluster.of(3, JOB.withEdition(1));
+    cluster = TestCluster.of(3, JOB.withOldRules(OldRules.EDITION_1));
     cluster.elect(1);
     cluster.settle();
     Schedule schedule = schedule(HOURLY, OverlapPolicy.SKIP, STUCK);
@@ -175,7 +176,7 @@ class ScheduleSkipsTest {
 
   @Test
   void anOlderFormatRefusesAStartAnEndAndExtendedCronExpressions() {
-    cluster = TestCluster.of(3, JOB.withEdition(1));
+    cluster = TestCluster.of(3, JOB.withOldRules(OldRules.EDITION_1));
     cluster.elect(1);
     cluster.settle();
     Schedule hourly = schedule(HOURLY, OverlapPolicy.SKIP, 1);

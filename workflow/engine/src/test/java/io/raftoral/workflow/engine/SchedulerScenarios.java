@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -11,7 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Base class for scenarios that run with each branch scheduler. One pass uses the first storage
  * format, where branches run concurrently. The others use the newest format and {@link
- * Scheduling#COOPERATIVE}, where one branch runs at a time, in edition 1 and in {@link Edition3}.
+ * Scheduling#COOPERATIVE}, where one branch runs at a time, in edition 1 and in {@link
+ * SingleAttempts}.
  */
 @ParameterizedClass(name = "cooperative: {0}, edition {1}")
 @CsvSource({"false, 1", "true, 1", "true, 3"})
@@ -37,7 +39,7 @@ abstract class SchedulerScenarios extends Scenarios {
       return super.three(types);
     }
     return threeAnnounced(
-        type -> edition == 1 ? type.withScheduling(Scheduling.COOPERATIVE) : Edition3.of(type),
+        type -> edition == 1 ? type.withOldRules(OldRules.EDITION_1) : SingleAttempts.of(type),
         types);
   }
 }

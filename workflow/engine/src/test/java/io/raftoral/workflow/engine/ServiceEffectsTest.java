@@ -13,6 +13,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.weave.WeaveMain;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -300,7 +301,10 @@ class ServiceEffectsTest {
       ledger.clear();
       DeployedCluster cluster =
           new DeployedCluster(
-              OwnersMode.EVERY_NODE, WorkflowType.of(before, account).withScheduling(scheduling));
+              OwnersMode.EVERY_NODE,
+              WorkflowType.of(before, account)
+                  .withOldRules(
+                      scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
       var after = WorkflowType.of(ServiceEffect.class, account);
       cluster.start("a", "'a'");
       cluster.deploy(after);
@@ -347,7 +351,7 @@ class ServiceEffectsTest {
     DeployedCluster cluster =
         new DeployedCluster(
             OwnersMode.EVERY_NODE,
-            WorkflowType.of(Notified.class, new Account(ledger)).withEdition(1));
+            WorkflowType.of(Notified.class, new Account(ledger)).withOldRules(OldRules.EDITION_1));
     cluster.start("a", "'a'");
     var after =
         WorkflowType.of(

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /** Every replica reads and writes a set in the same order. */
 class SetValuesTest {
-  private static final Payloads CODEC = Payloads.of(Format.EIGHTH).inEdition(2).trusted();
-  private static final Payloads OLDER = Payloads.of(Format.SEVENTH).inEdition(2).trusted();
+  private static final Payloads CODEC = Payloads.of(Format.EIGHTH).rejectingLoss().trusted();
+  private static final Payloads OLDER = Payloads.of(Format.SEVENTH).rejectingLoss().trusted();
   private static final List<String> NAMES = List.of("a", "b", "c", "d", "e", "f", "g", "h", "z1");
 
   /** Its hash code differs in each copy, as that of a record with an enum does in each JVM. */

@@ -7,6 +7,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,7 +93,7 @@ class StepBatchingTest {
               }
               return input;
             });
-    TestCluster cluster = startCluster(type.withEdition(edition));
+    TestCluster cluster = startCluster(type.withOldRules(OldRules.ofEdition(edition)));
     cluster.announceAll();
     cluster.advance(1_000);
 

@@ -23,6 +23,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -154,7 +155,7 @@ class StepDefaultsTest {
   }
 
   private static WorkflowType<String, String> type(int edition, WorkflowCode<String, String> code) {
-    return RacingCluster.Rules.EDITION_2.type(code).withEdition(edition);
+    return RacingCluster.Rules.EDITION_2.type(code).withOldRules(OldRules.ofEdition(edition));
   }
 
   private Effect<String> step(WorkflowContext context) {
@@ -384,7 +385,7 @@ class StepDefaultsTest {
                           context.sleep(Duration.ofDays(1));
                           return "";
                         }))
-            .withEdition(edition);
+            .withOldRules(OldRules.ofEdition(edition));
     RacingCluster cluster =
         RacingCluster.running(
             type(

@@ -74,6 +74,9 @@ final class TestCluster {
   /** Whether every node owns workflows. */
   private boolean shared;
 
+  /** Whether the nodes announce themselves after the first election, as real nodes do. */
+  boolean announcesAtStart = true;
+
   /** How long the group had no leader before the current one was elected. */
   long quietNanos;
 
@@ -323,6 +326,10 @@ final class TestCluster {
     leader = node;
     uncommitted.add(new Committed.Commands(log.size() + 1L, term, List.of()));
     tellRole(node);
+    if (term == 1 && announcesAtStart) {
+      settle();
+      announceAll();
+    }
   }
 
   /** Notifies a node of its current role, without delivering committed entries. */

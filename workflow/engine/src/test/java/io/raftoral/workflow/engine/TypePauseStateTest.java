@@ -19,12 +19,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TypePauseStateTest extends Scenarios {
   private final AtomicInteger charges = new AtomicInteger();
   private final WorkflowType<String, String> order =
-      type((context, _) ->
+      type(
+          (context, _) ->
               context
                   .sideEffect("charge", String.class, _ -> "" + charges.incrementAndGet())
                   .withTimeout(Duration.ofSeconds(10))
-                  .call())
-          .withEdition(3);
+                  .call());
 
   private static CompletableFuture<Answer> change(TestCluster testCluster, boolean resume) {
     CompletableFuture<Answer> answer =

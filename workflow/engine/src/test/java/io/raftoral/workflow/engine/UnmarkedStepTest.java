@@ -99,28 +99,27 @@ class UnmarkedStepTest {
     AtomicBoolean repaired = new AtomicBoolean();
     WorkflowType<String, String> type =
         WorkflowType.of(
-                "order",
-                1,
-                String.class,
-                String.class,
-                (context, input) -> {
-                  context.onSignal("note", String.class, _ -> context.commit());
-                  if (repaired.get() && !context.nextEffectIs("charge")) {
-                    effect(context, "screen").withTimeout(Duration.ofMinutes(1)).call();
-                  }
-                  context
-                      .sideEffect(
-                          "charge",
-                          String.class,
-                          call -> {
-                            bank[0].call(call);
-                            return "charged";
-                          })
-                      .withTimeout(Duration.ofMinutes(1))
-                      .call();
-                  return context.receive("ship", String.class);
-                })
-            .withEdition(3);
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.onSignal("note", String.class, _ -> context.commit());
+              if (repaired.get() && !context.nextEffectIs("charge")) {
+                effect(context, "screen").withTimeout(Duration.ofMinutes(1)).call();
+              }
+              context
+                  .sideEffect(
+                      "charge",
+                      String.class,
+                      call -> {
+                        bank[0].call(call);
+                        return "charged";
+                      })
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call();
+              return context.receive("ship", String.class);
+            });
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, type);
     bank[0] = cluster.three.world;
     bank[0].block();

@@ -17,9 +17,9 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -188,7 +188,7 @@ class VirtualThreadsTest {
     driver.open(
         2,
         WorkflowType.of("adder", 1, Integer.class, Long.class, VirtualThreadsTest::takeTurns)
-            .withScheduling(Scheduling.COOPERATIVE),
+            .withOldRules(OldRules.EDITION_1),
         runtime -> runtime);
     driver.tasks.add(driver::upgrade);
     driver.elect(0);

@@ -29,7 +29,7 @@ class WrappedRejectionTest {
 
   record Bank(Queue<Exception> failures) {}
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Payment {
     private final Bank bank;
 

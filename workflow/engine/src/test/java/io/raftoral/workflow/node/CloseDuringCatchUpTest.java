@@ -17,6 +17,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CloseDuringCatchUpTest {
   private static final WorkflowType<String, Integer> LENGTH =
       WorkflowType.of("length", 1, String.class, Integer.class, (_, input) -> input.length())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
   private static final int INPUT_BYTES = 100_000;
 
   @TempDir private Path directory;

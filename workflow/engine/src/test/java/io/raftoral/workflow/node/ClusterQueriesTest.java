@@ -13,6 +13,7 @@ import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -101,7 +102,12 @@ class ClusterQueriesTest {
   @CsvSource({"LEADER, THREADS", "EVERY_NODE, COOPERATIVE"})
   void queriesSeeAllEarlierRequests(Owners owners, Scheduling scheduling) {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, WorkflowType.of(Account.class).withScheduling(scheduling))) {
+        new TestCluster(
+            directory,
+            3,
+            WorkflowType.of(Account.class)
+                .withOldRules(
+                    scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1))) {
       cluster.owners = owners;
       cluster.others = (_, builder) -> builder.clientTimeout(Duration.ofSeconds(60));
       cluster.startAll();

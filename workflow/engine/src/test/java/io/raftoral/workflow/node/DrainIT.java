@@ -9,6 +9,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ class DrainIT {
               String.class,
               (context, _) ->
                   context.sideEffect("locate", String.class, EffectContext::node).call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir private Path directory;
 

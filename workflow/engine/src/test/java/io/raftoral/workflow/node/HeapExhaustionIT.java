@@ -12,6 +12,7 @@ import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -67,7 +68,7 @@ class HeapExhaustionIT {
                 String.class,
                 String.class,
                 (context, input) -> input + context.receive("go", String.class))
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     private static final CountDownLatch FAILED = new CountDownLatch(1);
     private static final Object NONE = new Object();
     private static volatile Object ballast = NONE;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +33,7 @@ class LowDiskSuccessorIT {
               context.sideEffect("ship", Boolean.class, _ -> shipped.getAndSet(true)).call();
               return context.receive("paid", String.class);
             })
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 
   private NodeEnvironment machine(String name) {

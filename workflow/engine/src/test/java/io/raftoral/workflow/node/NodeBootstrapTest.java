@@ -13,6 +13,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -233,7 +234,7 @@ class NodeBootstrapTest {
       start(
           explicit
               ? node.bootstrap(BootstrapPolicy.MAJORITY).register(NEGATE)
-              : node.register(NEGATE.withEdition(2)));
+              : node.register(NEGATE.withOldRules(OldRules.EDITION_2)));
     }
     assertThat(node("n1").client().queues().list()).isEmpty();
   }

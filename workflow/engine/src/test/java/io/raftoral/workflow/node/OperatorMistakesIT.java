@@ -13,6 +13,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,8 @@ class OperatorMistakesIT {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
   private static final List<String> ALL = List.of("n1", "n2", "n3");
   private static final WorkflowType<String, String> PING =
-      WorkflowType.of("ping", 1, String.class, String.class, (_, text) -> text).withEdition(2);
+      WorkflowType.of("ping", 1, String.class, String.class, (_, text) -> text)
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir private Path root;
   private final Map<String, RaftoralNode> nodes = new TreeMap<>();
@@ -60,7 +62,7 @@ class OperatorMistakesIT {
                           String.class,
                           effect -> charges.computeIfAbsent(effect.operationKey(), _ -> order))
                       .call())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @AfterEach
   void killNodes() {

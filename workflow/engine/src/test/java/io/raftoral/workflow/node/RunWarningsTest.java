@@ -9,6 +9,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +37,7 @@ class RunWarningsTest {
                       });
                   return context.receive("end", String.class);
                 })
-            .withEdition(2);
+            .withOldRules(OldRules.EDITION_2);
     try (TestCluster cluster = new TestCluster(directory, 3, type)) {
       SimpleMeterRegistry registry = new SimpleMeterRegistry();
       List.of("n1", "n2")

@@ -34,17 +34,15 @@ class SlowLinkIT {
       TaskType.of("count", String.class, Integer.class).withRetry(RetryPolicy.NONE);
 
   private static final WorkflowType<String, String> ECHO =
-      WorkflowType.<String, String>of("echo", 1, String.class, String.class, (_, input) -> input)
-          .withEdition(3);
+      WorkflowType.<String, String>of("echo", 1, String.class, String.class, (_, input) -> input);
 
   private static final WorkflowType<Integer, Integer> REMOTE =
       WorkflowType.<Integer, Integer>of(
-              "remote",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, size) -> context.task(COUNT, "x".repeat(size)).withTimeout(PATIENCE).call())
-          .withEdition(3);
+          "remote",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, size) -> context.task(COUNT, "x".repeat(size)).withTimeout(PATIENCE).call());
 
   private RaftoralNode node;
   private FaultProxy link;

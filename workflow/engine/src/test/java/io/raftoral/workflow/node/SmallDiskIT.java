@@ -10,6 +10,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,7 +35,7 @@ class SmallDiskIT {
   private static final String DISK = System.getProperty("raftoral.storage.smallDisk", "");
   private static final WorkflowType<String, Integer> FINISHED =
       WorkflowType.of("finished", 1, String.class, Integer.class, (_, text) -> text.hashCode())
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
   private static final WorkflowType<String, Integer> OPEN =
       WorkflowType.of(
               "open",
@@ -42,7 +43,7 @@ class SmallDiskIT {
               String.class,
               Integer.class,
               (context, text) -> text.hashCode() + context.receive("go", Integer.class))
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir(factory = OnSmallDisk.class)
   private Path directory;

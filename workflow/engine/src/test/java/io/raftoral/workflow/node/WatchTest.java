@@ -15,6 +15,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ class WatchTest {
                 }
                 return "";
               })
-          .withEdition(2);
+          .withOldRules(OldRules.EDITION_2);
 
   @TempDir private Path directory;
 

@@ -27,7 +27,7 @@ public class Invoices {
       TaskType.of("render", String.class, Invoice.class)
           .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
-  @DistributedWorkflow(name = "invoice", edition = 3)
+  @DistributedWorkflow(name = "invoice")
   static class Invoicing {
     public Invoice run(String orderId) {
       return Workflow.task(RENDER, orderId).withTimeout(Duration.ofMinutes(1)).call();

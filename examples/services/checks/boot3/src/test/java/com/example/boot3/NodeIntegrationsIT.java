@@ -9,6 +9,7 @@ import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.util.List;
@@ -59,7 +60,7 @@ class NodeIntegrationsIT {
                                                                     "insert into payments values (?)",
                                                                     id)))
                                         .call())
-                            .withEdition(2)))
+                            .withOldRules(OldRules.EDITION_2)))
         .properties(
             "spring.config.name=none",
             "spring.application.name=books",

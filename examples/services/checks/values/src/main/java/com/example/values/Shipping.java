@@ -10,7 +10,7 @@ import java.time.Duration;
 import javax.money.MonetaryAmount;
 
 /** Takes a Lombok class, passes money to a worker, and returns a protobuf message. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 public class Shipping {
   public record Shipment(Parcel parcel, MonetaryAmount customsValue) {}
 

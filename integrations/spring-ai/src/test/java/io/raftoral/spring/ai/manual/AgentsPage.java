@@ -38,7 +38,7 @@ interface AgentsPage {
     String refund(String order, int cents, String key);
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public class SupportAgent {
     public record Refund(String order, int cents) {}
@@ -103,7 +103,7 @@ interface AgentsPage {
     return answer;
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public class Talk {
     private static final String ID = "talk";
     private final ChatClient chat;
@@ -133,7 +133,7 @@ interface AgentsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Painter {
     public String run(String photo) {
       return photo;

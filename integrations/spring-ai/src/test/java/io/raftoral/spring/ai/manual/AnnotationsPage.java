@@ -24,7 +24,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class TranslatesTheException {
     private final BankClient client;
 

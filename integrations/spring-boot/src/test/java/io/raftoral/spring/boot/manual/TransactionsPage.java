@@ -54,7 +54,7 @@ interface TransactionsPage {
     return starts;
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   class Checkout {
     private final Transactions transactions;
     private final Payments payments;

@@ -10,7 +10,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 @SpringBootApplication
 public class Service {
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Checkout {
     private final Bank bank; // a Spring bean, which may itself use RaftoralClient
     @Replicated private String status = "NEW";

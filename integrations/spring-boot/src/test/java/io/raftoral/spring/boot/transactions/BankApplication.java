@@ -1,6 +1,7 @@
 package io.raftoral.spring.boot.transactions;
 
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,6 +73,6 @@ class BankApplication {
                         Integer.class,
                         effect -> Objects.requireNonNull(effects.byId().get(id)).get())
                     .call())
-        .withEdition(2);
+        .withOldRules(OldRules.EDITION_2);
   }
 }

@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.wire.FormatFeature;
@@ -25,16 +25,16 @@ public final class EditionRollout {
   /** Returns the edition for which starts have to wait, or 0. */
   private static int pendingEdition(ClusterCapabilities cluster, String type, int version) {
     WorkflowType<?, ?> local = cluster.types().find(type, version);
-    if (local != null && local.edition() == 1) {
+    if (local != null && local.oldRules().edition() == 1) {
       return 0;
     }
     TypeVersion key = new TypeVersion(type, version);
     List<NodeTypes> members = membersWith(cluster, key);
     if (members.isEmpty()) {
-      return local == null ? 0 : local.edition();
+      return local == null ? 0 : local.oldRules().edition();
     }
     int possible = TypeTrait.newestEdition(cluster.format());
-    if (possible == EditionFeature.NEWEST_EDITION) {
+    if (possible == RecordedRule.CURRENT_EDITION) {
       return 0;
     }
     int agreed = TypeTrait.agreedEditions(members).getOrDefault(key, 1);
@@ -43,9 +43,7 @@ public final class EditionRollout {
 
   /** Returns the edition that a run gets if it starts now. */
   public static int ofNewRuns(ClusterCapabilities cluster, WorkflowType<?, ?> type) {
-    if (type.edition() == 1) {
-      return 1;
-    }
+
     TypeVersion key = new TypeVersion(type.name(), type.version());
     return Math.min(
         TypeTrait.agreedEditions(membersWith(cluster, key)).getOrDefault(key, 1),
@@ -62,7 +60,7 @@ public final class EditionRollout {
   public static void requireComplete(ClusterCapabilities cluster, String type, int version) {
     int edition = pendingEdition(cluster, type, version);
     if (edition != 0) {
-      String what = "edition " + edition + " of workflow type " + type;
+      String what = "workflow type " + type;
       cluster.requireFormat(
           (edition == 2 ? FormatFeature.EDITIONS : FormatFeature.EDITION_3).since(), what);
       throw new RefusedException(

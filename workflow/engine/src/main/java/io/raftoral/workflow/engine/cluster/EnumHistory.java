@@ -1,11 +1,11 @@
 package io.raftoral.workflow.engine.cluster;
 
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.SchemaChanges.Period;
 import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueWarnings;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +70,7 @@ final class EnumHistory {
     if (orders.isEmpty()) {
       return run.payloads();
     }
-    boolean keepsOrder = run.has(RunFeature.EIGHTH_CODEC);
+    boolean keepsOrder = run.has(RecordedRule.EIGHTH_CODEC);
     String warning =
         "the constants of "
             + orders.keySet()

@@ -3,13 +3,13 @@ package io.raftoral.workflow.engine.cluster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.bytecode.PayloadScanner;
 import io.raftoral.workflow.engine.state.apply.SchemaState;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.SchemaHistory;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -87,11 +87,11 @@ public final class SchemaRegistry {
   }
 
   /**
-   * Returns the changes that apply to a run. Runs without {@link RunFeature#SCHEMA_CHECKS} are not
-   * checked, so they have none.
+   * Returns the changes that apply to a run. Runs without {@link RecordedRule#SCHEMA_CHECKS} are
+   * not checked, so they have none.
    */
   public SchemaChanges changes(RunInfo run) {
-    return !RunFeature.SCHEMA_CHECKS.isIn(run.format())
+    return !RecordedRule.SCHEMA_CHECKS.isIn(run.format())
         ? SchemaChanges.NONE
         : changes(run.type(), run.version());
   }

@@ -2,21 +2,21 @@ package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.analysis.CodeAnalysis;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.base.RecordedRule;
+import io.raftoral.workflow.engine.runtime.Invariants;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.Shapes;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -46,8 +46,6 @@ public final class WorkflowTypes {
   /** The signals and updates observed at run time, for code that does not declare them. */
   private final Map<TypeVersion, SeenMessages> messages = new ConcurrentHashMap<>();
 
-  private final List<TypeVersion> cooperative;
-
   private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
   /** Identifies a variable across all runs of a type version. */
@@ -60,17 +58,16 @@ public final class WorkflowTypes {
    */
   public WorkflowTypes(List<WorkflowType<?, ?>> registered) {
     for (WorkflowType<?, ?> type : registered) {
+      if (!Invariants.ENABLED && !type.oldRules().equals(OldRules.NONE)) {
+        throw new ConfigurationException(
+            "workflow type " + type.name() + ": withOldRules is only for Raftoral's own tests");
+      }
       if (types.computeIfAbsent(type.name(), name -> new TreeMap<>()).put(type.version(), type)
           != null) {
         throw new ConfigurationException(
             "workflow type " + type.name() + " version " + type.version() + " is registered twice");
       }
     }
-    cooperative =
-        registered().stream()
-            .filter(WorkflowTypes::isCooperative)
-            .map(type -> new TypeVersion(type.name(), type.version()))
-            .toList();
   }
 
   /** The type of this name and version, 0 for the newest; null if it is not registered. */
@@ -182,7 +179,7 @@ public final class WorkflowTypes {
    */
   public byte[] convertForClients(RunInfo run, String variable, byte[] json) {
     Type type =
-        !RunFeature.DECLARED_TYPES.isIn(run.format())
+        !RecordedRule.DECLARED_TYPES.isIn(run.format())
             ? null
             : variables.get(new VariableName(run.type(), run.version(), variable));
     return type == null ? json : Payloads.forClients("variable " + variable, type, json);
@@ -200,29 +197,20 @@ public final class WorkflowTypes {
 
   /** Returns the {@link TypeTrait} entries that a node with this newest format announces. */
   public Stream<TypeVersion> traitAnnouncements(int format) {
-    return Stream.concat(
-        cooperative.stream().map(type -> Announcement.traitEntry(type, TypeTrait.COOPERATIVE)),
-        registered().stream()
-            .flatMap(
-                type ->
-                    TypeTrait.ofEdition(type.edition(), format).stream()
-                        .map(
-                            trait ->
-                                Announcement.traitEntry(
-                                    new TypeVersion(type.name(), type.version()), trait))));
-  }
-
-  /**
-   * Reports a run that has the {@code THREADS} scheduler, if its code asks for {@code COOPERATIVE}.
-   */
-  public void warnIfDeclaredCooperative(RunInfo run) {
-    WorkflowType<?, ?> type = find(run.type(), run.version());
-    if (type != null && type.scheduling() == Scheduling.COOPERATIVE) {
-      warnOnce(
-          run,
-          "started before every member selected the COOPERATIVE scheduler, so its branches read variables as they"
-              + " were at the fork. Deploy code that needs that scheduler as a new version");
+    List<TypeVersion> entries = new ArrayList<>();
+    for (WorkflowType<?, ?> type : registered()) {
+      TypeVersion key = new TypeVersion(type.name(), type.version());
+      OldRules rules = type.oldRules();
+      if (rules.cooperative()) {
+        entries.add(Announcement.traitEntry(key, TypeTrait.COOPERATIVE));
+      }
+      TypeTrait.ofEdition(rules.edition(), Math.min(format, rules.format()))
+          .forEach(trait -> entries.add(Announcement.traitEntry(key, trait)));
+      if (rules.limitsFormat()) {
+        entries.add(Announcement.oldFormatEntry(key, rules.format()));
+      }
     }
+    return entries.stream();
   }
 
   /** Logs a problem of a type's code for the first run that has it. */
@@ -235,15 +223,6 @@ public final class WorkflowTypes {
     if (warnings.add(run.type() + " " + run.version() + " " + kind)) {
       LOG.warn("workflow {} of type {} {}", run.workflowId(), run.type(), problem);
     }
-  }
-
-  private static boolean isCooperative(WorkflowType<?, ?> type) {
-    if (EditionFeature.ALWAYS_COOPERATIVE.isIn(type.edition())) {
-      return true;
-    }
-    return type.scheduling() == Scheduling.AUTOMATIC
-        ? CodeAnalysis.of(type).threadsReason() == null
-        : type.scheduling() == Scheduling.COOPERATIVE;
   }
 
   /** Returns the registered definitions, sorted by name and version. */

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatistics;
 import io.raftoral.workflow.RunStatistics.Second;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -21,7 +22,6 @@ import io.raftoral.workflow.payload.JsonMatch;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -595,7 +595,7 @@ public final class RunIndex {
       }
       if (head.needsLookup()
           || !head.status().ended()
-          || !RunFeature.EXPIRY_MANIFEST.isIn(info.format())) {
+          || !RecordedRule.EXPIRY_MANIFEST.isIn(info.format())) {
         values.compute(RunSearch.ATTENTION, (name, _) -> searchable.value(info, name));
       }
       found.append(row(info, head.status(), endedMs, failure(info, head), head.release(), values));

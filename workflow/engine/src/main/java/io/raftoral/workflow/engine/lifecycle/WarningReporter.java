@@ -71,7 +71,7 @@ final class WarningReporter {
       onHandlerFailed(run.workflowId(), event.atMs());
     }
     if (services.listener() instanceof MutationListener listener) {
-      listener.warned(run.workflowId(), run.run(), run.rules().edition(), warning);
+      listener.warned(run.workflowId(), run.run(), warning);
     }
   }
 

@@ -9,7 +9,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Verified;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.operation.AttemptFacts.Body;
@@ -310,8 +310,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
         mayHaveRun && cause != null && !isAlreadySuppressed
             ? new Result.Origin(timeout.origin().lines(), timeout, List.of(cause))
             : new Result.Origin(timeout.origin().lines(), cause, suppressed);
-    return new Result.Failure(timeout.type(), timeout.message(), timeout.supertypes(), origin)
-        .keptIn(context.info().format());
+    return new Result.Failure(timeout.type(), timeout.message(), timeout.supertypes(), origin);
   }
 
   Outcome toOutcome(Result result) {
@@ -358,7 +357,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   private Result encodeResult(String what, @Nullable T value) {
     Result result = attempt.codec.encode(what, value);
     String loss =
-        context.has(EditionFeature.UNRECORDED_STATE_BLOCKS) ? findLoss(value, result) : null;
+        context.has(RecordedRule.UNRECORDED_STATE_BLOCKS) ? findLoss(value, result) : null;
     if (loss != null) {
       attempt.reportUnrecordedState(
           RunWarning.CODE, what + " does not survive a JSON round trip: " + loss);

@@ -4,7 +4,7 @@ import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.proto.v1.WorkflowProto.SuppliedResult;
 import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.HandlerGate;
@@ -14,7 +14,6 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -68,7 +67,7 @@ final class BranchWaits {
     if (purpose == Operation.Purpose.CONDITION
         && branch.turn() != null
         && branch.sagas().hasCompensations()
-        && context.has(RunFeature.CANCELLED_SAGA_CONDITIONS)) {
+        && context.has(RecordedRule.CANCELLED_SAGA_CONDITIONS)) {
       // The cancellation of another branch may have fulfilled the condition.
       branch.cancellation().throwIfDeliveredElsewhere();
     }
@@ -292,8 +291,7 @@ final class BranchWaits {
       if (overtaken && received != null && branch.scope().hasHandler(true)) {
         dispatcher.warnOfMessagesBeforeEnd(received);
       }
-      if (mayHandleMessagesFirst(
-          branch, byCondition || outcome instanceof Outcome.Received, bySignal)) {
+      if (mayHandleMessagesFirst(branch, bySignal)) {
         context.lastTurn().onResumed(branch);
       }
       if (!(overtaken && byCondition)) {
@@ -315,15 +313,9 @@ final class BranchWaits {
   }
 
   /** Whether messages that overtake the run's end may be handled before a wait returns. */
-  private boolean mayHandleMessagesFirst(Branch branch, boolean byMessage, boolean bySignal) {
-    if (!context.has(EditionFeature.MESSAGES_BEFORE_RESUMING)) {
-      // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
-      return !byMessage;
-    }
+  private static boolean mayHandleMessagesFirst(Branch branch, boolean bySignal) {
     // A signal has been acknowledged, so it must count. An update can still be rejected.
-    return !bySignal
-        || !context.has(EditionFeature.RECEIVE_BEFORE_UPDATES)
-        || branch.scope().hasHandler(false);
+    return !bySignal || branch.scope().hasHandler(false);
   }
 
   /**
@@ -435,9 +427,9 @@ final class BranchWaits {
     if (branch.limit().isJournalFull()) {
       return false;
     }
-    return context.has(EditionFeature.MESSAGES_FOR_WAITING_CLEANUP)
+    return context.has(RecordedRule.MESSAGES_FOR_WAITING_CLEANUP)
         ? context.incarnation.handlerGate().isCleanupWaiting()
-        : context.has(RunFeature.MESSAGES_FOR_STUCK_CLEANUP)
+        : context.has(RecordedRule.MESSAGES_FOR_STUCK_CLEANUP)
             && branch.requireTurn().areChildrenStuck();
   }
 

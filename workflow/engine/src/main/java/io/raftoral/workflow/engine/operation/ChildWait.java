@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -73,7 +73,7 @@ final class ChildWait implements Branch.AwaitedEvent {
     }
     // Shielded code can only be cancelled by a race of its own, which limits this very wait.
     if (scope.cancellation().isShielded()) {
-      if (context.has(EditionFeature.LOSERS_STOP)) {
+      if (context.has(RecordedRule.LOSERS_STOP)) {
         return false;
       }
       if (!hasWarned) {
@@ -144,13 +144,12 @@ final class ChildWait implements Branch.AwaitedEvent {
       return null;
     }
     Result result = reader.result(child, head);
-    Result recordedResult =
-        result instanceof Result.Failure failure ? failure.keptIn(parent.format()) : result;
+
     // A replica of an older release would ignore the status, and its copy of the parent could take
     // another path.
     return !FormatFeature.CHILD_STATUS.isIn(context.services().capabilities().format())
-        ? new Outcome.ChildEnded(id, recordedResult)
-        : new Outcome.ChildEnded(id, recordedResult, head.status());
+        ? new Outcome.ChildEnded(id, result)
+        : new Outcome.ChildEnded(id, result, head.status());
   }
 
   private long cancelledWithParentMs(RunInfo child) {

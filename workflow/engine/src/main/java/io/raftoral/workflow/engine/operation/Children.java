@@ -10,7 +10,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.replica.Branch;
@@ -30,7 +30,6 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -157,7 +156,7 @@ final class Children {
     if (context.info().lineage().wasRestarted()) {
       usedSinceRestart.add(id);
     }
-    if (context.has(EditionFeature.LOSERS_CANCEL_CHILDREN)
+    if (context.has(RecordedRule.LOSERS_CANCEL_CHILDREN)
         && !context.branch().path().equals(BranchPath.MAIN)
         && outcome instanceof Outcome.ChildStarted started
         && isEndedByJoin(started.start())) {
@@ -181,15 +180,13 @@ final class Children {
     }
     context.ledger().onChildStarted(sagas.work(), id, followsParent);
     // A compensation has a warning of its own.
-    if (!hasDefaultPolicy
-        || !EditionFeature.UNAWAITED_CHILD_WARNINGS.isIn(context.codeEdition())
-        || sagas.isPartOfCompensation()) {
+    if (!hasDefaultPolicy || sagas.isPartOfCompensation()) {
       return;
     }
     if (recorded.onParentClose() == ChildPolicy.REQUEST_CANCEL) {
       openInCleanup.add(id);
     } else if (recorded.onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END
-        && !context.has(EditionFeature.UNAWAITED_CHILD_WARNINGS)) {
+        && !context.has(RecordedRule.UNAWAITED_CHILD_WARNINGS)) {
       openInOlderRun.add(id);
     }
   }
@@ -199,7 +196,7 @@ final class Children {
    * code, the default is recorded as {@code REQUEST_CANCEL}.
    */
   private boolean isEndedBySaga(ChildStart recorded) {
-    return context.has(EditionFeature.SAGAS_END_CHILDREN)
+    return context.has(RecordedRule.SAGAS_END_CHILDREN)
         && (recorded.onParentClose().isCancelledWithParent()
             || recorded.onParentClose() == ChildPolicy.REQUEST_CANCEL
                 && context.branch().cancellation().isShielded());
@@ -209,7 +206,7 @@ final class Children {
   private boolean isEndedByJoin(ChildStart recorded) {
     BranchCancellation cancellation = context.branch().cancellation();
     return recorded.onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END
-        || context.has(EditionFeature.RACES_END_CHILDREN)
+        || context.has(RecordedRule.RACES_END_CHILDREN)
             && recorded.onParentClose() == ChildPolicy.REQUEST_CANCEL
             && cancellation.isShielded()
             && !cancellation.hasOwnShield();
@@ -281,7 +278,7 @@ final class Children {
     Set<String> open = openByBranch.remove(context.branch().path());
     if (open != null
         && !parent.path().equals(BranchPath.MAIN)
-        && !(context.has(EditionFeature.RACES_END_CHILDREN)
+        && !(context.has(RecordedRule.RACES_END_CHILDREN)
             && parent.cancellation().hasOwnShield())) {
       openOf(parent.path()).addAll(open);
     }
@@ -291,11 +288,11 @@ final class Children {
   void cancelOpen() {
     BranchPath branch = context.branch().path();
     Set<String> open =
-        context.has(EditionFeature.RACES_END_CHILDREN)
+        context.has(RecordedRule.RACES_END_CHILDREN)
             ? openByBranch.get(branch)
             : openByBranch.remove(branch);
     for (String id : open == null ? List.<String>of() : List.copyOf(open)) {
-      if (!context.has(EditionFeature.RACES_END_CHILDREN)
+      if (!context.has(RecordedRule.RACES_END_CHILDREN)
           || unawaited.getOrDefault(id, Unawaited.CANCELLED) != Unawaited.CANCELLED) {
         tryCancel(id, "the branch that started this child was cancelled");
         warnIfInCleanup(id);
@@ -305,7 +302,7 @@ final class Children {
 
   private void warnIfInCleanup(String id) {
     BranchSagas sagas = context.branch().sagas();
-    if (context.has(EditionFeature.RACES_END_CHILDREN)
+    if (context.has(RecordedRule.RACES_END_CHILDREN)
         && context.branch().cancellation().isShielded()
         && (sagas.isPartOfCompensation() || context.incarnation.wasCutShort())
         && context.ledger().children().isOpen(id)) {
@@ -472,7 +469,7 @@ final class Children {
     if (isStillCompensating(start.workflowId())) {
       return refused(start, "its previous run is cancelled, and has to end first", POSTPONED);
     }
-    String conflict = !context.has(RunFeature.CHILD_ID_CHECKS) ? null : findConflict(start, input);
+    String conflict = findConflict(start, input);
     if (conflict != null) {
       return refused(start, conflict + "; choose another id", ID_IN_USE);
     }
@@ -521,20 +518,15 @@ final class Children {
   }
 
   /**
-   * Returns the policy to record for a child. A cancellation reaches neither the children of runs
-   * that started before format 5, nor those that are part of a cleanup.
+   * Returns the policy to record for a child. A cancellation does not reach those that are part of
+   * a cleanup.
    */
   private ChildPolicy effectivePolicy(ChildPolicy requested) {
     if (!requested.isCancelledWithParent()) {
       return requested;
     }
-    boolean cancelsOnClose = EditionFeature.CANCEL_CHILDREN_ON_CLOSE.isIn(context.codeEdition());
-    if (!context.has(RunFeature.CANCEL_WITH_PARENT)
-        || context.branch().cancellation().isCleaningUp()) {
-      return cancelsOnClose ? ChildPolicy.REQUEST_CANCEL : ChildPolicy.TERMINATE;
-    }
-    return !cancelsOnClose && context.branch().path().equals(BranchPath.MAIN)
-        ? ChildPolicy.CANCEL_WITH_PARENT
+    return context.branch().cancellation().isCleaningUp()
+        ? ChildPolicy.REQUEST_CANCEL
         : ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END;
   }
 
@@ -549,9 +541,8 @@ final class Children {
   }
 
   /**
-   * Returns why the ID cannot be used, or null. Edition 1 refuses only an ID that this run has used
-   * with another type or input. Runs of the first format skip this check and get the first child's
-   * result.
+   * Returns why the ID cannot be used, or null. An edition 1 run is refused only an ID that it has
+   * used with another type or input.
    */
   private @Nullable String findConflict(ChildStart start, TypedValue input) {
     StateReader reader = context.services().reader();
@@ -572,7 +563,7 @@ final class Children {
       }
     }
     RunInfo known = reader.info(start.workflowId());
-    if (context.has(EditionFeature.EXCLUSIVE_CHILD_IDS)) {
+    if (context.has(RecordedRule.EXCLUSIVE_CHILD_IDS)) {
       if (known != null && isFromBeforeRestart(known)) {
         // A finished child is replaced, and an open one is adopted.
         return reader.isOpen(known.workflowId(), known.run())

@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
@@ -13,7 +13,6 @@ import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.WorkLedger.JoinEnd;
 import io.raftoral.workflow.engine.runtime.Invariants;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +87,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     } catch (Throwable thrown) {
       // A signal handler has failed. Rethrow only after all branches have ended.
       boolean returnsFirst =
-          thrown instanceof ContinueAsNew && context.has(EditionFeature.CONTINUATIONS_COMPENSATE);
+          thrown instanceof ContinueAsNew && context.has(RecordedRule.CONTINUATIONS_COMPENSATE);
       if (returnsFirst) {
         parent.handlerFailures().addHandlerFailure(thrown);
       }
@@ -114,7 +113,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     }
     if (decidedBeforeParentCancel
         && parent.cancellation().isOwnCancelPending()
-        && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
+        && context.has(RecordedRule.LATE_LOSERS_COMPENSATE)) {
       // The parent has lost a race of its own while it waited for the losers of this one.
       parent.sagas().markOutlastedCancel();
     }
@@ -172,7 +171,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (values.size() < atOnce || !parent.cancellation().isOwnCancelPending()) {
       return true;
     }
-    if (context.has(EditionFeature.LOSERS_STOP)) {
+    if (context.has(RecordedRule.LOSERS_STOP)) {
       return false;
     }
     if (parent.cancellation().isShielded()) {
@@ -249,7 +248,7 @@ final class CooperativeFork<T extends @Nullable Object> {
         join == Outcome.Join.ANY
             && thrown != null
             && branch.scope().endingOf(thrown) == Ending.CANCELLED;
-    boolean prefersCancel = context.has(EditionFeature.CANCELLED_ANY);
+    boolean prefersCancel = context.has(RecordedRule.CANCELLED_ANY);
     if (decides || (prefersCancel ? !hasCancelledBranch && (isFirst || isCancelled) : isFirst)) {
       failure = thrown;
       reported = branch.scope();

@@ -1,10 +1,10 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -40,7 +40,7 @@ record CooperativeScheduler(RunContext context) implements BranchScheduler {
     if (turn != null && !turn.areOtherHandlersFinished()) {
       return false;
     }
-    if (!context.has(RunFeature.INBOX_CHECKS)
+    if (!context.has(RecordedRule.INBOX_CHECKS)
         || branch.journal().isPastHandlerEnd()
         || branch.scope().isNested()
         || context.incarnation.handlerGate().isClosedFor(branch)) {

@@ -6,8 +6,8 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -20,7 +20,6 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.time.Duration;
 import java.util.Set;
@@ -339,7 +338,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
         notes.getOutlastedCancel()
             || turn != null
                 && turn.wasCancelledWhileDeferred()
-                && context.has(RunFeature.LATE_LOSERS_COMPENSATE);
+                && context.has(RecordedRule.LATE_LOSERS_COMPENSATE);
     if (outlastedCancel) {
       branch.sagas().markOutlastedCancel();
     }
@@ -361,7 +360,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     blockOnUnrecordedState();
     // Otherwise the code gets the result first, because it may register the compensation
     // afterwards.
-    boolean returnsFirst = context.has(EditionFeature.CONTINUATIONS_COMPENSATE);
+    boolean returnsFirst = context.has(RecordedRule.CONTINUATIONS_COMPENSATE);
     if (!returnsFirst) {
       HandlerBranches.throwHandlerFailure(branch, false);
     }
@@ -408,7 +407,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
 
   /** Reports state that the effect has produced and that its outcome lacks. */
   void reportUnrecordedState(String kind, String problem) {
-    if (context.has(EditionFeature.UNRECORDED_STATE_BLOCKS)) {
+    if (context.has(RecordedRule.UNRECORDED_STATE_BLOCKS)) {
       branch
           .journal()
           .annotateNext(

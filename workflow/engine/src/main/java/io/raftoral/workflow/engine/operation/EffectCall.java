@@ -7,8 +7,8 @@ import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunProblem;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.LibraryStep;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
@@ -27,7 +27,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
   /** The value of a timeout that is not set. */
   static final long NO_LIMIT = FailureHandling.NO_DEADLINE;
 
-  /** The policy of an edition 3 step that states none. Its attempts span over three hours. */
+  /** The policy of a step that states none. Its attempts span over three hours. */
   private static final RetryPolicy DEFAULT_RETRY =
       RetryPolicy.exponential(30, Duration.ofSeconds(1)).withMaxBackoff(Duration.ofMinutes(10));
 
@@ -279,14 +279,14 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
               + " is read-only, so it has no outcome to verify: remove readOnly if it changes something, or else withVerify");
     }
     boolean isApplicationStep = task == null && !(body instanceof LibraryStep);
-    int edition = isApplicationStep ? context.codeEdition() : 1;
-    if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition)) {
+    boolean hasDefaults = isApplicationStep && context.hasStepDefaults();
+    if (hasDefaults) {
       requireTimeLimit();
     }
-    boolean hasDefaults = EditionFeature.SAFE_STEP_DEFAULTS.isIn(edition);
     RetryPolicy policy = retry;
     boolean waits = thenWait;
-    if (policy == null && hasDefaults && delivery == Delivery.AT_LEAST_ONCE) {
+    boolean hasDefaultRetry = policy == null && hasDefaults && delivery == Delivery.AT_LEAST_ONCE;
+    if (hasDefaultRetry) {
       boolean isBrief = !thenWait && context.branch().scope().delaysUpdate();
       policy = isBrief ? UPDATE_RETRY : DEFAULT_RETRY;
       waits = !isBrief && totalTimeoutMs == NO_LIMIT;
@@ -321,8 +321,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 platformThread,
                 input,
                 fingerprints,
-                keyScope(isApplicationStep),
-                EditionFeature.VERIFIED_FAILURES.isIn(edition)))
+                keyScope(hasDefaults),
+                hasDefaults,
+                hasDefaultRetry))
         .call();
   }
 
@@ -342,7 +343,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                   RunProblem.Kind.DIVERGED,
                   "side effect "
                       + name
-                      + " has no time limit, which edition 3 requires: add "
+                      + " has no time limit: add "
                       + (body instanceof ExceptionRebuilder
                           ? "timeout = \"10s\" to its @SideEffect"
                           : ".withTimeout(Duration.ofSeconds(10)) before call()")
@@ -362,15 +363,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
             policy.jitter());
   }
 
-  private KeyScope keyScope(boolean isApplicationStep) {
-    if (!isApplicationStep || delivery == Delivery.AT_MOST_ONCE) {
+  private KeyScope keyScope(boolean hasDefaults) {
+    if (!hasDefaults || delivery == Delivery.AT_MOST_ONCE) {
       return KeyScope.ATTEMPT;
     }
-    if (context.has(EditionFeature.STABLE_IDEMPOTENCY_KEYS)) {
-      return KeyScope.CALL;
-    }
-    return EditionFeature.STABLE_IDEMPOTENCY_KEYS.isIn(context.codeEdition())
-        ? KeyScope.REMAINING_ATTEMPTS
-        : KeyScope.ATTEMPT;
+    return context.has(RecordedRule.STEP_DEFAULTS) ? KeyScope.CALL : KeyScope.REMAINING_ATTEMPTS;
   }
 }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     arguments are not compared
  * @param verifiesAllFailures whether any exception of an at-most-once attempt is doubted, unless it
  *     is known to be definite
+ * @param hasDefaultRetry whether the code states no retry policy, and {@code retry} is the default
  */
 record EffectOptions<T extends @Nullable Object>(
     String name,
@@ -42,7 +43,8 @@ record EffectOptions<T extends @Nullable Object>(
     @Nullable RecordedInput input,
     @Nullable ArgumentFingerprints argumentFingerprints,
     KeyScope keyScope,
-    boolean verifiesAllFailures) {
+    boolean verifiesAllFailures,
+    boolean hasDefaultRetry) {
   /** Whether no warning needs to name the step. */
   boolean leavesNothing() {
     return readOnly || body instanceof LibraryStep.Harmless;

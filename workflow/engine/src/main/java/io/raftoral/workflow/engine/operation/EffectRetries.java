@@ -13,6 +13,7 @@ import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchSagas;
 import io.raftoral.workflow.engine.replica.Cause;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
+import io.raftoral.workflow.engine.replica.EffectLookahead;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.Work;
@@ -246,7 +247,8 @@ final class EffectRetries<T extends @Nullable Object> {
 
   /**
    * Returns whether and when to retry a failed attempt. A recorded decision applies, even if the
-   * retry policy has changed. Entries before format 4 record none.
+   * retry policy has changed. Entries before format 4 record none, and the default policy did not
+   * exist then, so it applies only if the journal shows the retry.
    */
   private FailureHandling recordedOrCurrentHandling(
       EffectAttempt<T> failed, Result.Failure failure) {
@@ -260,7 +262,9 @@ final class EffectRetries<T extends @Nullable Object> {
             false,
             recorded == null ? null : recorded.call());
     if (recorded == null) {
-      return current;
+      return !options.hasDefaultRetry() || wasRetried(failed)
+          ? current
+          : new FailureHandling(FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, false, null);
     }
     // Jitter depends on the run, so it differs for the entries that a restart has copied.
     boolean sameBackoff =
@@ -271,6 +275,11 @@ final class EffectRetries<T extends @Nullable Object> {
       failed.onToleratedDifference(describe(recorded), describe(current));
     }
     return recorded;
+  }
+
+  private boolean wasRetried(EffectAttempt<T> failed) {
+    return context.branch().journal().peekNext() instanceof Outcome.TimerSet
+        && EffectLookahead.nextAttemptIs(context.branch(), options.name(), failed.number + 1);
   }
 
   private String describe(FailureHandling handling) {

@@ -1,14 +1,10 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.analysis.CodeAnalysis;
-import io.raftoral.workflow.base.EditionFeature;
-import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
@@ -21,8 +17,6 @@ import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
-import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
@@ -82,18 +76,10 @@ final class HandlerBranches {
   }
 
   /**
-   * Records a handler's failure, and whether it ends a wait for a child (decision 0095). That
-   * depends on the deployed code, so replay reads it from the entry.
+   * Records a handler's failure. The entry of an edition 1 run may note that the failure ends a
+   * wait for a child.
    */
   private void recordFailure(Branch handler, BranchScope registering, Throwable thrown) {
-    ClusterCapabilities cluster = context.services().capabilities();
-    WorkflowType<?, ?> type = cluster.types().find(context.info().type(), context.info().version());
-    if (registering.handlerFailures().isHandlerStepFailure(thrown)
-        && FormatFeature.INTERRUPTED_CHILD_WAITS.isIn(cluster.format())
-        && type != null
-        && CodeAnalysis.of(type).catchesOnlyAtChildWaits(thrown)) {
-      handler.journal().annotateNext(EntryNotes.newBuilder().setEndsChildWait(true).build());
-    }
     ForkJoin.recordEnd(handler, context.toFailure(thrown));
     if (handler.journal().lastNotes().getEndsChildWait()) {
       registering.handlerFailures().stepFailureEndsChildWait = true;
@@ -107,7 +93,7 @@ final class HandlerBranches {
    */
   private void recordReturn(Branch handler) {
     BranchJournal journal = handler.journal();
-    if (!context.has(RunFeature.HANDLER_END_MARKS)
+    if (!context.has(RecordedRule.HANDLER_END_MARKS)
         || journal.isPastHandlerEnd()
         || !context.incarnation.hasMainReturned() && handler.requireTurn().tryNoteHandlerEnd()) {
       return;
@@ -139,9 +125,9 @@ final class HandlerBranches {
     BranchScope scope = registeringBranch.scope();
     boolean continues = thrown instanceof ContinueAsNew;
     boolean isRethrown =
-        !isDraining && (continues || !context.has(EditionFeature.ISOLATED_HANDLER_FAILURES));
+        !isDraining && (continues || !context.has(RecordedRule.ISOLATED_HANDLER_FAILURES));
     boolean isStep =
-        context.has(RunFeature.DEFERRED_HANDLER_FAILURES)
+        context.has(RecordedRule.DEFERRED_HANDLER_FAILURES)
             && context.scheduler().allowsStepsInHandlers()
             && (context.isStepFailure(thrown)
                 || thrown instanceof OutcomeUnknownException
@@ -197,9 +183,7 @@ final class HandlerBranches {
       }
       if (thrown instanceof ContinueAsNew) {
         throwHandlerFailure(branch, true);
-      } else if (ending == Ending.FAILED
-          && branch.handlerFailures().hasPendingContinuation()
-          && context.warnsOfUnaccountedSteps()) {
+      } else if (ending == Ending.FAILED && branch.handlerFailures().hasPendingContinuation()) {
         context.warn(
             RunWarning.UNHANDLED_MESSAGE,
             "a handler had called continueAsNew, but the main code failed first, so no further run was started;"
@@ -237,7 +221,7 @@ final class HandlerBranches {
     BranchTurn turn = branch.requireTurn();
     turn.yieldToOthers();
     while (isMain
-        && context.has(EditionFeature.AWAITED_HANDLERS)
+        && context.has(RecordedRule.AWAITED_HANDLERS)
         && !turn.areChildrenAwaitingConditions()) {
       try {
         context.waits().awaitHandlers(turn::areChildrenAwaitingConditions);
@@ -255,7 +239,7 @@ final class HandlerBranches {
    */
   private boolean hasRemainingMessages(Branch main) {
     Set<String> handled = main.scope().handledNames();
-    if (!context.has(RunFeature.END_OF_RUN_MESSAGES) || handled.isEmpty()) {
+    if (!context.has(RecordedRule.END_OF_RUN_MESSAGES) || handled.isEmpty()) {
       return false;
     }
     BranchJournal journal = main.journal();

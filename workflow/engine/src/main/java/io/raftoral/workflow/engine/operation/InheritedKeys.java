@@ -2,10 +2,10 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +53,7 @@ final class InheritedKeys {
     }
     if (!key.getEffect().equals(effect)
         && branch.scope().markerAnswers().hasTakenChange()
-        && branch.incarnation().host().info().has(RunFeature.KEYS_FOLLOW_INSERTED_STEPS)) {
+        && branch.incarnation().host().info().has(RecordedRule.KEYS_FOLLOW_INSERTED_STEPS)) {
       overtaken.add(path);
       return null;
     }

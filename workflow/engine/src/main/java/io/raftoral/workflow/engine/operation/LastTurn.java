@@ -3,12 +3,12 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.InboxIndex;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -70,7 +70,7 @@ final class LastTurn {
   /** Called before the code registers a handler, or looks for a signal. */
   void onAcceptingMessages(Branch branch) {
     boolean writesMainJournal = branch.turn() != null || branch.scope().belongsToMain();
-    if (writesMainJournal && run.info().has(RunFeature.END_OF_RUN_MESSAGES)) {
+    if (writesMainJournal && run.info().has(RecordedRule.END_OF_RUN_MESSAGES)) {
       branch.journal().holdTurns();
       acceptsMessages = true;
     }

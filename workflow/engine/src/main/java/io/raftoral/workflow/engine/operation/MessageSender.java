@@ -6,7 +6,7 @@ import io.raftoral.workflow.RefusedException.Code;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
@@ -97,7 +97,7 @@ final class MessageSender {
    * Whether this replica has just sent a signal that the applier refuses if the target has ended.
    */
   private boolean needsVerdict(MessageSent sent) {
-    return context.has(EditionFeature.CONFIRMED_SENDS)
+    return context.has(RecordedRule.CONFIRMED_SENDS)
         && sent.refusal() == null
         && !sent.isCancel()
         && context.branch().journal().hasBeenActive();
@@ -127,7 +127,7 @@ final class MessageSender {
     StateReader reader = context.services().reader();
     for (long waitedMs = 0; waitedMs < FULL_INBOX_TIMEOUT_MS; waitedMs += PAUSE_MS) {
       String cancel = branch.cancellation().pendingCancel();
-      if (cancel != null && !message.isCancel() && context.has(EditionFeature.CANCELLABLE_SENDS)) {
+      if (cancel != null && !message.isCancel()) {
         return new Outcome.Cancelled(cancel);
       }
       RunInfo target = reader.info(id);

@@ -12,5 +12,5 @@ public interface MutationListener extends NodeListener {
   void changedInPlace(String workflowType, String variable);
 
   /** Called on the apply thread of every node when a run has got a warning. */
-  default void warned(String workflowId, long run, int edition, RunWarning warning) {}
+  default void warned(String workflowId, long run, RunWarning warning) {}
 }

@@ -2,11 +2,11 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -165,12 +165,12 @@ final class ResultCodec<T extends @Nullable Object> {
    * recorded, and blocks the run until its class is fixed.
    */
   private boolean failsOnlyOnSetterlessProperty(Result.Value value) {
-    if (!context.has(RunFeature.LOSSLESS_VALUES)) {
+    if (!context.has(RecordedRule.LOSSLESS_VALUES)) {
       return false;
     }
     try {
       var _ =
-          Payloads.of(RunFeature.DECLARED_TYPES.since())
+          Payloads.of(RecordedRule.DECLARED_TYPES.since())
               .decodeResult(() -> name, type, value.json());
       return true;
     } catch (RuntimeException | Error _) {
@@ -190,7 +190,7 @@ final class ResultCodec<T extends @Nullable Object> {
       UnreadableHistory history =
           new UnreadableHistory(
               context, "the result of " + kind + " " + name, unreadable.getMessage());
-      if (context.has(RunFeature.READABLE_RESULTS)) {
+      if (context.has(RecordedRule.READABLE_RESULTS)) {
         throw history.block();
       }
       // Releases before 0.4.0 recorded values that they could not decode, and passed this exception

@@ -5,11 +5,11 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TaskProtocol;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -97,7 +97,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     String delayMs = failure.origin().fields().get("delayMs");
     return delayMs != null
             && failure.type().equals(RetryLaterException.class.getName())
-            && context.has(RunFeature.REQUESTED_RETRY_DELAYS)
+            && context.has(RecordedRule.REQUESTED_RETRY_DELAYS)
         ? Long.parseLong(delayMs)
         : GatewayFailures.retryAfterMs(failure);
   }
@@ -121,7 +121,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
    * attempts only repeat the failure.
    */
   private boolean isRetryable(Result.Failure failure) {
-    if (failure.isA(RETURNED) && context.has(RunFeature.FINAL_RESULT_FAILURES)) {
+    if (failure.isA(RETURNED) && context.has(RecordedRule.FINAL_RESULT_FAILURES)) {
       return false;
     }
     return !factsOf(failure).isRejection()

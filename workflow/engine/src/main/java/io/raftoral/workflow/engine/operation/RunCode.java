@@ -9,6 +9,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.CodeRelease;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
@@ -31,7 +32,6 @@ import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.List;
@@ -110,8 +110,8 @@ public final class RunCode implements RunProgram {
   }
 
   @Override
-  public int edition() {
-    return type == null ? 1 : type.edition();
+  public boolean declaresEdition() {
+    return type != null && type.declaresEdition();
   }
 
   @Override
@@ -194,7 +194,7 @@ public final class RunCode implements RunProgram {
           end.status() == RunStatus.COMPLETED
               && !context.wasCancelled()
               && !branch.incarnation().wasCutShort();
-      if (!continues && context.warnsOfUnaccountedSteps()) {
+      if (!continues) {
         branch.incarnation().handlerGate().warnIfCompensated();
       }
       if (!end.transfersChildren()) {
@@ -205,7 +205,7 @@ public final class RunCode implements RunProgram {
         context.signals().warnIfPassingOnOvertaken();
       }
       Outcome.Ended storedEnd =
-          logAndConvertEnd(
+          logEnd(
               !continues && !completes && timedOut.getAsBoolean()
                   ? timedOutEnd(end.result())
                   : end);
@@ -357,7 +357,7 @@ public final class RunCode implements RunProgram {
               .decode("the input of " + info.workflowId(), inputType, json);
       new StoredValues(context).checkInput(inputType, input, json);
       inputHasUnknownProperties =
-          RunFeature.UNKNOWN_INPUT_CHECKS.isIn(info.format())
+          RecordedRule.UNKNOWN_INPUT_CHECKS.isIn(info.format())
               && hasUnknownProperties(json, input, inputType, context);
       return input;
     } catch (PayloadException unreadable) {
@@ -416,14 +416,11 @@ public final class RunCode implements RunProgram {
    * Converts an end to its stored form, and logs it if it is a failure. Called only on the active
    * node.
    */
-  private Outcome.Ended logAndConvertEnd(Outcome.Ended end) {
-    if (!(end.result() instanceof Result.Failure failure)) {
-      return end;
-    }
-    if (end.status() != RunStatus.CANCELLED) {
+  private Outcome.Ended logEnd(Outcome.Ended end) {
+    if (end.result() instanceof Result.Failure failure && end.status() != RunStatus.CANCELLED) {
       services.logFailure(info.toString(), failure);
     }
-    return new Outcome.Ended(end.status(), failure.keptIn(info.format()));
+    return end;
   }
 
   /**
@@ -461,6 +458,6 @@ public final class RunCode implements RunProgram {
         declared instanceof Payloads.Parts
             ? input instanceof Object[]
             : TypeRef.of(declared).rawClass().isInstance(input);
-    return fits && RunFeature.DECLARED_TYPES.isIn(info.format()) ? declared : input.getClass();
+    return fits && RecordedRule.DECLARED_TYPES.isIn(info.format()) ? declared : input.getClass();
   }
 }

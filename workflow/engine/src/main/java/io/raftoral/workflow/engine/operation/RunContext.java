@@ -16,7 +16,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.base.BulkCheckpoints;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
@@ -38,7 +38,6 @@ import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
@@ -72,6 +71,9 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   private final InheritedKeys inheritedKeys = InheritedKeys.of(info().origin().inheritedKeys());
   private final BranchWaits waits;
   private final StartMessages startMessages;
+
+  /** Whether an edition 1 run has begun to record its calls of services. */
+  private volatile boolean hasServiceSteps;
 
   private final RunCounts counts;
   private final HandlerBranches handlers = new HandlerBranches(this);
@@ -367,7 +369,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                   await(() -> !incarnation.handlerGate().delaysSagaOf(branch));
                 }
                 branch.cancellation().rethrowSwallowedCancel();
-                if (has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
+                if (has(RecordedRule.DEFERRED_HANDLER_FAILURES)) {
                   HandlerBranches.throwHandlerFailure(branch, true);
                 }
                 return result;
@@ -416,7 +418,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     branch.cancellation().throwIfStillCancelled();
     String what = "the input with which " + info.workflowId() + " continues";
     Type type = incarnation.host().code().nextInputType(input);
-    if (has(RunFeature.MATCHED_CONTINUE_ARGUMENTS)) {
+    if (has(RecordedRule.MATCHED_CONTINUE_ARGUMENTS)) {
       // Java binds a second argument of null to the options, and later options to the arguments.
       if (options == null) {
         @Nullable Object[] pair = {input, null};
@@ -646,8 +648,8 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   }
 
   @Override
-  public int edition() {
-    return info.rules().edition();
+  public boolean hasStepDefaults() {
+    return has(RecordedRule.STEP_DEFAULTS) || incarnation.host().code().declaresEdition();
   }
 
   WorkLedger ledger() {
@@ -659,18 +661,9 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     return branch().sagas().work();
   }
 
-  boolean warnsOfUnaccountedSteps() {
-    return EditionFeature.UNACCOUNTED_STEP_WARNINGS.isIn(codeEdition());
-  }
-
-  @Override
-  public int codeEdition() {
-    return incarnation.host().code().edition();
-  }
-
   @Override
   public boolean hasBulkCheckpoints() {
-    return has(RunFeature.BULK_CHECKPOINTS);
+    return has(RecordedRule.BULK_CHECKPOINTS);
   }
 
   @Override
@@ -701,6 +694,17 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   @Override
   public void report(String problem) {
     warn(RunWarning.CODE, problem);
+  }
+
+  @Override
+  public boolean recordsServiceCall(String effect, boolean atMostOnce) {
+    if (hasSkipped(effect, atMostOnce)) {
+      return false;
+    }
+    if (!hasServiceSteps) {
+      hasServiceSteps = hasStepDefaults() || EffectLookahead.nextEffectIs(branch(), effect);
+    }
+    return hasServiceSteps;
   }
 
   @Override

@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -16,7 +16,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -69,12 +68,7 @@ abstract class RunEnvironment {
     return services;
   }
 
-  public boolean has(RunFeature feature) {
-    return info.has(feature);
-  }
-
-  /** Whether the run's edition has a feature. */
-  public boolean has(EditionFeature feature) {
+  public boolean has(RecordedRule feature) {
     return info.has(feature);
   }
 
@@ -97,15 +91,15 @@ abstract class RunEnvironment {
     return found;
   }
 
-  /** Returns the codec for values from workflow code, which in edition 2 must not lose state. */
+  /** Returns the codec for values from workflow code, which must not lose state. */
   Payloads checkedPayloads() {
     return checked(payloads);
   }
 
   /** Returns a codec with this run's checks. */
   Payloads checked(Payloads codec) {
-    return (incarnation.host().usesFirstValueChecks() ? codec.withFirstChecks() : codec)
-        .inEdition(info.rules().edition());
+    return info.checked(
+        incarnation.host().usesFirstValueChecks() ? codec.withFirstChecks() : codec);
   }
 
   /** Returns the branch of the calling thread. */
@@ -195,7 +189,7 @@ abstract class RunEnvironment {
 
   /** Converts an exception to the form that this run's journal stores. */
   Result.Failure toFailure(Throwable thrown) {
-    return Result.Failure.of(thrown).keptIn(info.format());
+    return Result.Failure.of(thrown);
   }
 
   /**
@@ -208,7 +202,7 @@ abstract class RunEnvironment {
             ? remote.failure()
             : Result.Failure.of(thrown);
     services.logFailure(what + " of " + info.workflowId(), failure);
-    return failure.keptIn(info.format());
+    return failure;
   }
 
   /** Wraps JSON as a value, or returns a failure if it exceeds the payload size limit. */

@@ -3,11 +3,11 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.CompletionResponse;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.Optional;
@@ -90,7 +90,7 @@ final class SignalCompletion<T> implements Completion<T> {
     String what = "completion " + token.name();
     if (!received.decodeError().isEmpty()) {
       String reason =
-          context.has(RunFeature.DECRYPTED_COMPLETION_ERRORS)
+          context.has(RecordedRule.DECRYPTED_COMPLETION_ERRORS)
               ? context
                   .branch()
                   .withCodec(

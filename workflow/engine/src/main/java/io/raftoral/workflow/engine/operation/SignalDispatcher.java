@@ -6,7 +6,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
@@ -21,7 +21,6 @@ import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import java.util.Set;
@@ -44,7 +43,7 @@ final class SignalDispatcher {
 
   private final RunContext context;
 
-  /** In edition 3, the latest message that a handler has accepted; or null. */
+  /** The latest message that a handler has accepted; or null. */
   private volatile @Nullable Handled newestHandled;
 
   private record Handled(long sequence, String name) {}
@@ -112,15 +111,13 @@ final class SignalDispatcher {
     InboxEntry entry = received.entry();
     if (!received.decodeError().isEmpty()) {
       BranchTurn turn = context.branch().turn();
-      if (turn != null && context.has(RunFeature.CONDITIONS_AFTER_IGNORED_MESSAGES)) {
+      if (turn != null && context.has(RecordedRule.CONDITIONS_AFTER_IGNORED_MESSAGES)) {
         turn.onMessageIgnored();
       }
       return;
     }
     // A restarted run numbers its messages from the start again.
-    boolean tracksOrder =
-        context.has(EditionFeature.RECEIVE_BEFORE_UPDATES)
-            && !context.branch().journal().isLastCopied();
+    boolean tracksOrder = !context.branch().journal().isLastCopied();
     context.scheduler().startHandler(entry.name(), () -> runHandler(entry, tracksOrder));
   }
 
@@ -135,7 +132,7 @@ final class SignalDispatcher {
     boolean isAnswered = entry.update();
     // A signal with the name of an update must not bypass the validator.
     boolean isValidated =
-        entry.update() || handler.update() && context.has(RunFeature.VALIDATED_SIGNALS);
+        entry.update() || handler.update() && context.has(RecordedRule.VALIDATED_SIGNALS);
     scope.runningHandler = entry.name();
     scope.answersUpdate = entry.update() && scope.isHandler();
     try {
@@ -176,7 +173,7 @@ final class SignalDispatcher {
                 handler.result(),
                 handlerResult);
         if (result instanceof Result.Failure encodingFailure
-            && context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
+            && context.has(RecordedRule.MESSAGE_PAYLOAD_ERRORS)) {
           // Must not be mistaken for a rejection: the handler's changes remain.
           String message = encodingFailure.message() + "; the update was carried out";
           result =
@@ -192,7 +189,7 @@ final class SignalDispatcher {
     } catch (PayloadException malformed) {
       // Client input must not fail the run. In the first format, neither does a value that the
       // handler produces.
-      if (!entry.update() && context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
+      if (!entry.update() && context.has(RecordedRule.MESSAGE_PAYLOAD_ERRORS)) {
         throw malformed;
       }
       result = context.toFailure(malformed);
@@ -247,7 +244,7 @@ final class SignalDispatcher {
             entry.name(),
             context.info().workflowId(),
             context.services().redact(malformed).getMessage());
-        if (context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
+        if (context.has(RecordedRule.MESSAGE_PAYLOAD_ERRORS)) {
           return new Outcome.Received(entry, Result.Failure.of(malformed).message());
         }
       } catch (Incarnation.ThreadDiscarded discarded) {
@@ -303,7 +300,7 @@ final class SignalDispatcher {
       scope.lastRequestId = entry.requestId();
     }
     context.branch().incarnation().chargeJsonBytes(ValueReference.sizeOf(entry.value()));
-    if (entry.update() || !context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
+    if (entry.update() || !context.has(RecordedRule.MESSAGE_PAYLOAD_ERRORS)) {
       // The journal does not say whether the writer could decode these.
       return decode(entry, type, entry.strict());
     }

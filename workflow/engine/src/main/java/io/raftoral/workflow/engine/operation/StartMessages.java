@@ -10,7 +10,6 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.NavigableMap;
@@ -94,7 +93,7 @@ final class StartMessages {
   }
 
   private boolean recordStep(Initialization initialization) {
-    if (initialization.handlesMessages() && context.has(RunFeature.START_POINT_MARKS)) {
+    if (initialization.handlesMessages()) {
       context
           .branch()
           .journal()

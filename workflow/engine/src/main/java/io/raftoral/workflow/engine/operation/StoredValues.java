@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -12,7 +13,6 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +64,7 @@ record StoredValues(RunEnvironment context) {
             new TypedValue(context.payloads(), type, value), json)) {
       return "a recorded boolean would be read as a string. Restore its type, or register a new version";
     }
-    return context.has(RunFeature.SCHEMA_CHECKS) || changes().hasHistory()
+    return context.has(RecordedRule.SCHEMA_CHECKS) || changes().hasHistory()
         ? DecodingLoss.find(
             new TypedValue(context.payloads(), type, value), json, DecodingLoss.ALL_DECLARED)
         : null;

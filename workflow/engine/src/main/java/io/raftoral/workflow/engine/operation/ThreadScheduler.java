@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -11,7 +12,6 @@ import io.raftoral.workflow.engine.replica.WorkScope;
 import io.raftoral.workflow.engine.runtime.Invariants;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -64,7 +64,7 @@ final class ThreadScheduler implements BranchScheduler {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
-      if (!context.has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
+      if (!context.has(RecordedRule.DEFERRED_HANDLER_FAILURES)) {
         throw thrown;
       }
       context.handlers().onFailure(context.branch(), name, thrown);
@@ -101,7 +101,7 @@ final class ThreadScheduler implements BranchScheduler {
   @SuppressWarnings("NullAway") // a value is null only if T may be
   public <T extends @Nullable Object> List<T> fork(
       Outcome.Join join, List<? extends Callable<? extends T>> branches, int maxConcurrency) {
-    context.services().capabilities().types().warnIfDeclaredCooperative(context.info());
+
     List<Task<T>> tasks = new ArrayList<>();
     int decidedBy = forkAndJoin(join, branches, tasks, maxConcurrency);
     boolean returnsAll = join == Outcome.Join.ALL && decidedBy == ForkJoin.NO_DECIDING_BRANCH;

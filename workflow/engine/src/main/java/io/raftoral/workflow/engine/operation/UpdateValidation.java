@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +47,7 @@ final class UpdateValidation {
                     : isRejection(outcome, requestId));
     Outcome next = context.branch().journal().peekNext();
     if (next == null || next instanceof Outcome.LimitReached) {
-      return validatorFailure == null || !context.has(RunFeature.MARKED_REJECTIONS)
-          ? validatorFailure
-          : marked(validatorFailure);
+      return validatorFailure == null ? null : marked(validatorFailure);
     }
     if (next instanceof Outcome.Answered answer
         && answer.requestId().equals(requestId)

@@ -4,13 +4,13 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.Collection;
@@ -84,7 +84,7 @@ public final class Variable<T extends @Nullable Object>
    * their encoding.
    */
   Type encodingType() {
-    return !context.has(RunFeature.DECLARED_TYPES) ? rawClass : type;
+    return !context.has(RecordedRule.DECLARED_TYPES) ? rawClass : type;
   }
 
   /** Replaces the type with one that includes its type arguments. */

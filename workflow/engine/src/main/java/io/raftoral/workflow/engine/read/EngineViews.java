@@ -19,6 +19,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.base.HistoryFacts;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.Deployments;
@@ -48,7 +49,6 @@ import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.PauseQueues;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -446,7 +446,7 @@ public final class EngineViews {
         setTimedOut(facts, failure);
       }
       facts.setUnmarkedSagas(
-          !info.has(RunFeature.COMPENSATION_MARKS)
+          !info.has(RecordedRule.COMPENSATION_MARKS)
               && (type == null || CodeAnalysis.of(type).mayCompensate()));
     }
     RestartFacts built = facts.build();
@@ -622,7 +622,7 @@ public final class EngineViews {
         || info == null
         || type == null
         || info.run() != end.run()
-        || !RunFeature.DECLARED_TYPES.isIn(info.format())) {
+        || !RecordedRule.DECLARED_TYPES.isIn(info.format())) {
       return end;
     }
     if (!Payloads.differsForClients(type.resultType()) || ValueReference.is(value.json())) {

@@ -35,7 +35,6 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import java.lang.reflect.Type;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -95,12 +94,6 @@ final class Queries {
     return type.queries().containsKey(name)
         ? analysis.queryNeedsReplay(name)
         : analysis.variableNeedsReplay(name);
-  }
-
-  /** Whether workflow code with this stack can no longer change what a query reads. */
-  boolean isStateFinal(RunInfo info, String name, List<StackTraceElement> stack) {
-    WorkflowType<?, ?> type = types.find(info.type(), info.version());
-    return type != null && CodeAnalysis.of(type).isQueriedStateFinal(name, stack);
   }
 
   /** Whether a query may change the objects that it reads. */
@@ -277,9 +270,7 @@ final class Queries {
       }
       return seal(
           info.workflowId(),
-          Payloads.ofRequests()
-              .trusted()
-              .inEdition(info.rules().edition())
+          info.checked(Payloads.ofRequests().trusted())
               .encode("the result of " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       if (!hasReadState && known instanceof PayloadException malformed) {

@@ -132,8 +132,7 @@ public final class QueryTask implements AutoCloseable {
           Step.WAIT,
           "the query reads fields that are not replicated, and the run is still being replayed");
     }
-    String failure =
-        acquiredReplica.failure(stack -> queries.isStateFinal(info, query.name(), stack));
+    String failure = acquiredReplica.failure();
     if (failure != null) {
       releaseReplica(false);
       // The owner can replay an open run, so a retry on another node may succeed.

@@ -1,10 +1,10 @@
 package io.raftoral.workflow.engine.read;
 
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +38,7 @@ public record RunEnd(
   public Answer answer() {
     return switch (outcome) {
       case Result.Value value ->
-          new Answer.Completed(value.json(), RunFeature.SCHEMA_CHECKS.isIn(format), resultType);
+          new Answer.Completed(value.json(), RecordedRule.SCHEMA_CHECKS.isIn(format), resultType);
       case Result.Failure failure -> Answer.Failed.of(status, failure);
       case Result.Unknown _ ->
           throw new IllegalStateException(

@@ -1,11 +1,9 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.ApplicationFrames;
-import io.raftoral.workflow.base.EditionFeature;
-import io.raftoral.workflow.wire.RunFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +58,7 @@ public final class BranchCancellation {
     this.parent = parent;
     // In edition 2, a handler is not part of the cleanup during which its message arrives.
     BranchCancellation enclosing =
-        isHandler && host.info().has(EditionFeature.UNSHIELDED_HANDLERS) ? null : parent;
+        isHandler && host.info().has(RecordedRule.UNSHIELDED_HANDLERS) ? null : parent;
     forkedInShield =
         parent != null && (parent.forkedInShield || enclosing != null && enclosing.shieldDepth > 0);
     outerCancelDelivered = forkedInShield || enclosing != null && enclosing.wasCancelled();
@@ -73,7 +71,7 @@ public final class BranchCancellation {
     // In edition 1, a forked branch may catch the cancellation and let the run continue.
     if (outermost != null
         && (branch.scope().belongsToHandler()
-            || host.info().has(EditionFeature.PERSISTENT_CANCELLATION))) {
+            || host.info().has(RecordedRule.PERSISTENT_CANCELLATION))) {
       outermost.deliveredRunCancel = reason;
     }
     if (reason.equals(host.cancelReason()) && !branch.scope().belongsToHandler()) {
@@ -153,7 +151,7 @@ public final class BranchCancellation {
     // fork in a compensation therefore hid a later cancellation.
     boolean hidesCancel =
         reportedScope.sagas().isForkedByCompensation()
-            && !host.info().has(RunFeature.CANCEL_AFTER_COMPENSATION_FORK);
+            && !host.info().has(RecordedRule.CANCEL_AFTER_COMPENSATION_FORK);
     if (reported.observedCancel != null
         || reported.wasCancelled() && (!reported.forkedInShield || hidesCancel)) {
       markCancelDelivered();
@@ -177,16 +175,8 @@ public final class BranchCancellation {
   public void refuseIfCancelled(Operation operation) {
     if (shieldDepth == 0
         && observedCancel != null
-        && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
-      if (!EditionFeature.PERSISTENT_CANCELLATION.isIn(host.code().edition())) {
-        branch
-            .journal()
-            .blocker()
-            .blockUnlessRecorded(
-                RunProblem.of(
-                    RunProblem.Kind.DIVERGED,
-                    "the run is cancelled and has edition 2, which would skip the unshielded cleanup of this edition 1 code; deploy the edition 2 code again"));
-      }
+        && host.info().has(RecordedRule.PERSISTENT_CANCELLATION)) {
+
       if (operation.isStep()) {
         hasRefusedStep = true;
         branch
@@ -205,7 +195,7 @@ public final class BranchCancellation {
 
   /** In edition 2, throws the cancellation that the code has received earlier, if there is one. */
   public void throwIfStillCancelled() {
-    if (observedCancel != null && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
+    if (observedCancel != null && host.info().has(RecordedRule.PERSISTENT_CANCELLATION)) {
       branch.incarnation().checkAlive();
       if (++refusals >= MAX_REFUSALS) {
         throw new CancelledCodeAborted(observedCancel);
@@ -223,7 +213,7 @@ public final class BranchCancellation {
     if (shieldDepth == 0
         && (hasRefusedStep || parent != null && !branch.scope().isHandler())
         && observedCancel != null
-        && host.info().has(EditionFeature.PERSISTENT_CANCELLATION)) {
+        && host.info().has(RecordedRule.PERSISTENT_CANCELLATION)) {
       throw new WorkflowCancelledException(observedCancel);
     }
   }

@@ -14,7 +14,6 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -396,7 +395,6 @@ public final class BranchEffects {
   /** Whether an earlier owner or incarnation may have started an attempt without recording it. */
   private boolean mayHaveBegunEarlier(Operation.Effect effect, long position) {
     return !effect.recordsIntent()
-        && host.info().has(RunFeature.IN_FLIGHT_MARKS)
         && !branch.journal().followsOwnOutcome(position)
         && host.mayHaveLostEffects()
         && !services.permits().pauses().hasHeldSince(host.info().type(), effect.span().sinceMs());

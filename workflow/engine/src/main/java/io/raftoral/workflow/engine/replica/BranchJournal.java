@@ -5,7 +5,7 @@ import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.runtime.Invariants;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
@@ -16,7 +16,6 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -135,7 +134,7 @@ public final class BranchJournal {
    * @param isExpected tests the outcome after them, which is null if the owner has yet to decide it
    */
   public void replayOutOfTurnBefore(Predicate<@Nullable Outcome> isExpected) {
-    if (!host.info().has(RunFeature.DECISIONS_AFTER_OUT_OF_TURN_ENTRIES)
+    if (!host.info().has(RecordedRule.DECISIONS_AFTER_OUT_OF_TURN_ENTRIES)
         || host.isProbe() && nextPosition() <= position() + 1
         || !awaitEntryOrActive(true)
         || !reader.next().tag().outOfTurn()) {
@@ -370,12 +369,7 @@ public final class BranchJournal {
                 isOwn(entry),
                 id -> branch.scope().version(id) != null,
                 services::sealOrRedact));
-    if (host.servesQueries()
-        && entry.outcome() instanceof Outcome.Ended
-        && !host.info().has(EditionFeature.STRICT_FINISHED_QUERIES)
-        && !blocker.hasDeferredProblem()) {
-      branch.incarnation().guard().parkAtAppendedStep(branch, problem);
-    }
+
     return blocker.block(problem);
   }
 
@@ -476,7 +470,7 @@ public final class BranchJournal {
       if (operation instanceof Operation.SetTimer) {
         host.blockage().warnAboutChange("the duration of a timer");
       } else if (entry.author().incarnation() == 0
-          && !host.info().has(RunFeature.EXCEPTION_VALUES)) {
+          && !host.info().has(RecordedRule.EXCEPTION_VALUES)) {
         // A restart has copied the entry from a run that may have had another encoding.
         return;
       }
@@ -621,9 +615,7 @@ public final class BranchJournal {
    * Notes that the cancellation that is about to be recorded may have interrupted a side effect.
    */
   public void noteEffectInFlight() {
-    if (host.info().has(RunFeature.IN_FLIGHT_MARKS)) {
-      annotateNext(EntryNotes.newBuilder().setEffectInFlight(true).build());
-    }
+    annotateNext(EntryNotes.newBuilder().setEffectInFlight(true).build());
   }
 
   /** Returns all notes for the next entry, and clears them. */

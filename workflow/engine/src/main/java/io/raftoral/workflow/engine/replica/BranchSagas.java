@@ -5,9 +5,8 @@ import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
@@ -163,7 +162,7 @@ public final class BranchSagas {
         branch.incarnation().handlerGate().onCompensating(branch);
       }
       if (!hasCompensations && own.children.isEmpty()
-          || !host.info().has(EditionFeature.SAGAS_END_CHILDREN)) {
+          || !host.info().has(RecordedRule.SAGAS_END_CHILDREN)) {
         beginCompensating(own, ownWork, hasCompensations);
       } else {
         // As a compensation, this is shielded, and a restart does not take it for progress.
@@ -208,7 +207,7 @@ public final class BranchSagas {
 
   /** A shield at the end of a saga's body may have deferred the cancellation of its branch. */
   private void checkNotCancelled() {
-    if (branch.turn() != null && host.info().has(EditionFeature.LOSERS_STOP)) {
+    if (branch.turn() != null && host.info().has(RecordedRule.LOSERS_STOP)) {
       branch.cancellation().throwIfOwnCancelPending();
     }
   }
@@ -287,7 +286,7 @@ public final class BranchSagas {
   /** Has a compensation mark its entries, so that a restart can tell which steps were undone. */
   private Saga.Compensation marked(Saga.Compensation code, String start, int index) {
     Objects.requireNonNull(code);
-    if (compensation != null || !host.info().has(RunFeature.COMPENSATION_MARKS)) {
+    if (compensation != null || !host.info().has(RecordedRule.COMPENSATION_MARKS)) {
       return code;
     }
     String registered = Objects.requireNonNullElse(Branch.current(), branch).sagas().location();
@@ -336,7 +335,7 @@ public final class BranchSagas {
       } catch (Incarnation.ThreadDiscarded discarded) {
         throw discarded;
       } catch (ContinueAsNew next) {
-        if (!host.info().has(EditionFeature.CONTINUATIONS_COMPENSATE)) {
+        if (!host.info().has(RecordedRule.CONTINUATIONS_COMPENSATE)) {
           if (!compensations.isEmpty()) {
             warnSkipped("another compensation");
           }

@@ -4,8 +4,8 @@ import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowCancelledException;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.lang.reflect.Type;
 import java.util.Collection;
@@ -184,7 +184,7 @@ public final class BranchScope {
   }
 
   private boolean isInOwnCleanup() {
-    return host.info().has(EditionFeature.SHIELDS_DEFER_HANDLER_FAILURES)
+    return host.info().has(RecordedRule.SHIELDS_DEFER_HANDLER_FAILURES)
         ? cancellation.hasOwnShield()
         : sagas.hasOwnCompensation();
   }

@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.LimitExceededException;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.replica.Turns.Grant;
 import io.raftoral.workflow.engine.runtime.Invariants;
 import io.raftoral.workflow.engine.runtime.ShortLock;
@@ -413,12 +412,10 @@ public final class BranchTurn {
 
   /**
    * Whether a message precedes the event that ends this branch's wait. Messages carry no time, so
-   * that applies to all that had arrived when the event was first found due. Before edition 3, it
-   * applies to all messages. Reads the store.
+   * that applies to all that had arrived when the event was first found due. Reads the store.
    */
   public boolean isPrecededBy(long message, Outcome event) {
-    if (lastMessageBeforeEvent == Long.MAX_VALUE
-        && host.info().has(EditionFeature.EVENTS_BEFORE_LATER_MESSAGES)) {
+    if (lastMessageBeforeEvent == Long.MAX_VALUE) {
       if (event instanceof Outcome.ChildEnded) {
         // A child's end is read from the store, which may be ahead of the run's notifications.
         RunHead head = branch.services().reader().headOrNull(host.info().slot(), host.info().run());

@@ -32,6 +32,9 @@ public final class EffectLookahead {
   private BranchHead head;
   private boolean owned;
 
+  /** The attempt that is searched for, or 0 for any. */
+  private int attempt;
+
   /** Null unless the search is for {@link #hasSkipped}. */
   private @Nullable SkipSearch skipSearch;
 
@@ -52,6 +55,13 @@ public final class EffectLookahead {
   public static boolean nextEffectIs(Branch branch, String name) {
     branch.incarnation().checkAlive();
     return !branch.journal().hasBeenActive() && new EffectLookahead(branch, name).search();
+  }
+
+  /** Like {@link #nextEffectIs}, for one attempt of the effect. */
+  public static boolean nextAttemptIs(Branch branch, String name, int attempt) {
+    EffectLookahead lookahead = new EffectLookahead(branch, name);
+    lookahead.attempt = attempt;
+    return !branch.journal().hasBeenActive() && lookahead.search();
   }
 
   /** Implements {@code RunOfFormat.hasSkipped}. A shadow waits until the journal decides it. */
@@ -185,7 +195,8 @@ public final class EffectLookahead {
       return skipSearch.mayBeNext(outcome);
     }
     return switch (outcome) {
-      case Outcome.EffectDone effect -> effect.name().equals(name);
+      case Outcome.EffectDone effect ->
+          effect.name().equals(name) && (attempt == 0 || effect.attempt() == attempt);
       case Outcome.EffectIntent intent -> intent.name().equals(name);
       // The main branch has no such entry, but the end of a handler may name it.
       case Outcome.BranchEnded _ when branch.path().equals(BranchPath.MAIN) -> null;

@@ -1,6 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 
 /**
@@ -36,7 +36,7 @@ public enum Ending {
   boolean compensates(RunInfo run) {
     return switch (this) {
       case FAILED, CANCELLED -> true;
-      case PREEMPTED -> run.has(EditionFeature.CONTINUATIONS_COMPENSATE);
+      case PREEMPTED -> run.has(RecordedRule.CONTINUATIONS_COMPENSATE);
       case CONTINUED, DISCARDED -> false;
     };
   }

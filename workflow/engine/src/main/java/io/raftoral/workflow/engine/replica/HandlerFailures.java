@@ -1,8 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,14 +48,9 @@ public final class HandlerFailures {
     }
   }
 
-  /** Whether this is the failed step that the branch has yet to rethrow. */
-  public boolean isHandlerStepFailure(Throwable thrown) {
-    return thrown.equals(handlerStepFailure);
-  }
-
   /** Whether the exceptions of handlers have to wait, because they would abandon cleanup. */
   public boolean defersHandlerFailures() {
-    return inCleanup.getAsBoolean() && run.has(RunFeature.DEFERRED_HANDLER_FAILURES);
+    return inCleanup.getAsBoolean() && run.has(RecordedRule.DEFERRED_HANDLER_FAILURES);
   }
 
   /** Whether a handler has fixed the next run's input, and this branch has yet to end the run. */
@@ -67,7 +61,7 @@ public final class HandlerFailures {
   /** In edition 3, throws a handler's continuation instead of starting further work. */
   public void throwIfPreempted() {
     if (hasPendingContinuation()
-        && run.has(EditionFeature.CONTINUATIONS_COMPENSATE)
+        && run.has(RecordedRule.CONTINUATIONS_COMPENSATE)
         && takeHandlerFailure(false) instanceof ContinueAsNew continuation) {
       throw continuation;
     }

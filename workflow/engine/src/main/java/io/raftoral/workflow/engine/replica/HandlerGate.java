@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import java.util.Objects;
@@ -248,7 +248,7 @@ public final class HandlerGate {
   }
 
   private boolean closes() {
-    return incarnation.host().info().has(EditionFeature.MESSAGES_FOLLOW_CONTINUATION);
+    return incarnation.host().info().has(RecordedRule.MESSAGES_FOLLOW_CONTINUATION);
   }
 
   private Branch main() {

@@ -7,7 +7,6 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.runtime.Invariants;
 import io.raftoral.workflow.engine.runtime.ShortLock;
@@ -139,12 +138,7 @@ public final class Incarnation {
     this.host = host;
     this.services = services;
     this.number = number;
-    ledger =
-        new WorkLedger(
-            new LedgerJournal(),
-            services.reader(),
-            host.info(),
-            !EditionFeature.UNACCOUNTED_STEP_WARNINGS.isIn(host.code().edition()));
+    ledger = new WorkLedger(new LedgerJournal(), services.reader(), host.info());
     execution = host.code().newExecution(this, host);
   }
 

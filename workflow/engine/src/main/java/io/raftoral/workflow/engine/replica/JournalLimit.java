@@ -2,8 +2,8 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.wire.RunFeature;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,7 +77,7 @@ public final class JournalLimit {
   /** Records that the code has reached the limit, and returns the exception to throw. */
   LimitExceededException deliver(String message) {
     if (message.endsWith(NO_ITEM_STARTED)
-        && host.info().has(RunFeature.STEPS_AFTER_REFUSED_ITEMS)) {
+        && host.info().has(RecordedRule.STEPS_AFTER_REFUSED_ITEMS)) {
       return new LimitExceededException(message);
     }
     if (hasCompensationCapacity()) {
@@ -133,6 +133,6 @@ public final class JournalLimit {
    * get none.
    */
   private boolean hasCompensationCapacity() {
-    return branch.sagas().isCompensating() && host.info().has(RunFeature.COMPENSATION_AT_LIMITS);
+    return branch.sagas().isCompensating() && host.info().has(RecordedRule.COMPENSATION_AT_LIMITS);
   }
 }

@@ -5,7 +5,6 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
@@ -16,7 +15,6 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.Result;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,12 +70,8 @@ public final class QueryReplica {
     }
   }
 
-  /**
-   * Returns why the replica has stopped short of its position, or null if it has reached it.
-   *
-   * @param isFinalAt whether the queried state no longer changes once the code has a given stack
-   */
-  public @Nullable String failure(Predicate<List<StackTraceElement>> isFinalAt) {
+  /** Returns why the replica has stopped short of its position, or null if it has reached it. */
+  public @Nullable String failure() {
     RunHead head = reader.headOrNull(info().slot(), info().run());
     RunStatus expected = head == null ? null : expectedEnd(head);
     try (ShortLock _ = host.hold()) {
@@ -87,14 +81,7 @@ public final class QueryReplica {
         if (main.journal().reader().isAtEnd()) {
           return null;
         }
-        ReplayGuard.AppendedStep appended = main.incarnation().guard().appendedStep();
-        if (appended != null) {
-          return main.incarnation().branches().stream().filter(each -> !each.isFinished()).count()
-                      == 1
-                  && isFinalAt.test(appended.stack())
-              ? null
-              : appended.problem().message();
-        }
+
         Outcome.Ended end = main.incarnation().guard().codeEnd();
         if (end == null
             || main.journal().position() != position - 1
@@ -112,8 +99,8 @@ public final class QueryReplica {
   }
 
   /**
-   * Returns the status that the code must compute to have reached an edition 2 run's final state.
-   * Returns null unless the code alone has decided the run's end.
+   * Returns the status that the code must compute to have reached the run's final state. Returns
+   * null unless the code alone has decided the run's end.
    */
   private @Nullable RunStatus expectedEnd(RunHead head) {
     boolean decidedByCode =
@@ -128,9 +115,7 @@ public final class QueryReplica {
                               && !concernsValue(end.result()));
           default -> false;
         };
-    return decidedByCode && info().has(EditionFeature.STRICT_FINISHED_QUERIES)
-        ? head.status()
-        : null;
+    return decidedByCode ? head.status() : null;
   }
 
   /** Whether a result can be stored depends on the node's configuration, which may have changed. */

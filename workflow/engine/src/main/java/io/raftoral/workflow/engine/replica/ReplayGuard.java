@@ -4,7 +4,6 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,11 +19,6 @@ public final class ReplayGuard {
   private volatile @Nullable CallAlignment alignment;
 
   private volatile Outcome.@Nullable Ended end;
-
-  private volatile @Nullable AppendedStep appendedStep;
-
-  /** An operation that the code performs where the journal has the run's end. */
-  record AppendedStep(RunProblem problem, List<StackTraceElement> stack) {}
 
   /**
    * What the code does at the end of the journal.
@@ -112,16 +106,6 @@ public final class ReplayGuard {
   /** The outcome with which the entry method has returned or thrown; null until then. */
   Outcome.@Nullable Ended codeEnd() {
     return end;
-  }
-
-  /** Stops a query's replica without discarding it, since the queried state may be final. */
-  void parkAtAppendedStep(Branch branch, RunProblem problem) {
-    appendedStep = new AppendedStep(problem, List.of(Thread.currentThread().getStackTrace()));
-    branch.parkUntil(() -> false);
-  }
-
-  @Nullable AppendedStep appendedStep() {
-    return appendedStep;
   }
 
   /** Called when the entry method has returned or thrown. */

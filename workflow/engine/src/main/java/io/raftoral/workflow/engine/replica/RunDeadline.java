@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -10,7 +11,6 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -333,7 +333,7 @@ final class RunDeadline {
         nowMs,
         deadlineMs,
         host.requests().compensationStartMs(deadlineMs),
-        info.has(RunFeature.COMPENSATION_AT_LIMITS),
+        info.has(RecordedRule.COMPENSATION_AT_LIMITS),
         mayNeedCompensation(),
         host.isTimedOut(),
         host.blockage().isBlocked(),

@@ -16,8 +16,8 @@ public interface RunProgram {
   /** Whether the code runs for the replay check of a new build. */
   boolean isCheck();
 
-  /** The edition that the deployed code declares. */
-  int edition();
+  /** Whether the deployed code gives the runs of older editions today's step defaults. */
+  boolean declaresEdition();
 
   /** A hash of the code, by which nodes detect whether they run the same release. */
   int fingerprint();

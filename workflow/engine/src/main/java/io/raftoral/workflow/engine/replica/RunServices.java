@@ -4,6 +4,7 @@ import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.base.DiscreetException;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
@@ -24,7 +25,6 @@ import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.SealedResults;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -114,7 +114,7 @@ public record RunServices(
   /** Returns the size limit of a run's values. It must not change when the format is raised. */
   public int maxValueBytes(RunInfo run) {
     int inline = config.limits().maxPayloadBytes();
-    return run.has(RunFeature.LARGE_VALUES) ? config.envelopes().maxValueBytes(inline) : inline;
+    return run.has(RecordedRule.LARGE_VALUES) ? config.envelopes().maxValueBytes(inline) : inline;
   }
 
   /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
@@ -179,7 +179,7 @@ public record RunServices(
   public String operationKey(RunInfo run, BranchPath branch, long position) {
     String id = clusterId.get();
     String cluster =
-        !run.has(RunFeature.CLUSTER_ID_IN_KEYS) || id.isEmpty()
+        !run.has(RecordedRule.CLUSTER_ID_IN_KEYS) || id.isEmpty()
             ? config.cluster()
             : config.cluster() + "-" + id;
     return cluster + "/" + run.workflowId() + "/" + run.run() + "/" + branch.label() + position;

@@ -6,7 +6,6 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.base.ApplicationFrames;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -259,14 +258,12 @@ public final class Watchdog {
     }
 
     /**
-     * Warns once per source line that the code computes another value than an edition 2 run
-     * recorded. A silent watchdog warns too, because its replays happen before the build takes
-     * work. Needs no lock.
+     * Warns once per source line that the code computes another value than the run recorded. A
+     * silent watchdog warns too, because its replays happen before the build takes work. Needs no
+     * lock.
      */
     void warnAboutChange(String value) {
-      if (!info.has(EditionFeature.CHANGED_VALUE_REPORTS)
-          || changes++ >= MAX_CHANGES_PER_REPLICA
-          || loggedChanges.size() >= MAX_LOGGED_CHANGES) {
+      if (changes++ >= MAX_CHANGES_PER_REPLICA || loggedChanges.size() >= MAX_LOGGED_CHANGES) {
         return;
       }
       String change = value + " at " + ApplicationFrames.line();

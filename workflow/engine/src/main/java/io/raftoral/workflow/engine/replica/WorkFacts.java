@@ -12,8 +12,8 @@ package io.raftoral.workflow.engine.replica;
  * @param cover the state of the compensation that covers the work
  * @param isEnclosed whether a saga of this run or of an ancestor stays open after this moment
  * @param wasDue whether an earlier moment has passed the work on to such a saga
- * @param isExempt whether the work matters only to a saga: its code has an older edition, it
- *     succeeded although the code lets it be interrupted, or a library handles its failure
+ * @param isExempt whether the work matters only to a saga: it succeeded although the code lets it
+ *     be interrupted, or a library handles its failure
  * @param inHandler whether a signal or update handler did the work
  * @param hasCleanup whether the code has run shielded code or a compensation since it was cancelled
  */

@@ -76,7 +76,7 @@ public final class WorkLedger {
   private final Journal journal;
   private final StateReader reader;
   private final RunInfo info;
-  private final boolean hasOlderEdition;
+
   private final ChildWork children;
   private final WorkScope run = new WorkScope(Kind.RUN, new ConcurrentLinkedQueue<>());
 
@@ -85,18 +85,18 @@ public final class WorkLedger {
 
   /**
    * The doubts that were reported during replay, each with a check of whether that has discarded
-   * its warning. The author of the entry may have had an older release or edition, which would have
-   * reported it only later.
+   * its warning. The author of the entry may have had an older release, which would have reported
+   * it only later.
    */
   private final Map<String, BooleanSupplier> replayedWarnings = new ConcurrentSkipListMap<>();
 
   private volatile boolean hasChangedAnything;
 
-  WorkLedger(Journal journal, StateReader reader, RunInfo info, boolean hasOlderEdition) {
+  WorkLedger(Journal journal, StateReader reader, RunInfo info) {
     this.journal = journal;
     this.reader = reader;
     this.info = info;
-    this.hasOlderEdition = hasOlderEdition;
+
     children = new ChildWork(reader, info);
   }
 
@@ -470,7 +470,7 @@ public final class WorkLedger {
             work.subject.rejectsLateRequests(),
             isEnclosed(scope),
             work.wasDue,
-            hasOlderEdition || work.subject.isExpected(),
+            work.subject.isExpected(),
             scope.root.kind == Kind.HANDLER,
             scope.root.hasCleanup)
         .verdict();

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.request;
 
+import static io.raftoral.workflow.base.RecordedRule.CURRENT_EDITION;
+
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
@@ -11,7 +13,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
@@ -507,7 +509,7 @@ final class Commands {
 
   /** Whether a stored input of unknown age is what an older edition has made of this one. */
   private boolean wasRounded(WorkflowType<?, ?> type, int edition, byte[] stored, byte[] input) {
-    return EditionFeature.EXACT_NUMBERS.isIn(edition)
+    return RecordedRule.EXACT_NUMBERS.isIn(edition)
         && isSameInput(
             type,
             edition,
@@ -981,7 +983,7 @@ final class Commands {
       boolean replace) {
     byte[] json =
         canonicalizeInput(
-            type, type.edition(), definition.input(), config.limits().maxPayloadBytes());
+            type, CURRENT_EDITION, definition.input(), config.limits().maxPayloadBytes());
     if (storedSchedule == null || !storedSchedule.type().equals(definition.type())) {
       return sealInput(json);
     }
@@ -989,8 +991,8 @@ final class Commands {
     if (replace && FormatFeature.SCHEDULE_CHANGES.isIn(capabilities.format())) {
       return replacementInput(type, stored, json);
     }
-    return isSameInput(type, type.edition(), stored, json)
-            || wasRounded(type, type.edition(), stored, definition.input())
+    return isSameInput(type, CURRENT_EDITION, stored, json)
+            || wasRounded(type, CURRENT_EDITION, stored, definition.input())
         ? stored
         : sealInput(json);
   }
@@ -1017,7 +1019,7 @@ final class Commands {
 
   private boolean acceptsInput(WorkflowType<?, ?> type, byte[] input) {
     try {
-      var _ = canonicalizeInput(type, type.edition(), input, config.limits().maxPayloadBytes());
+      var _ = canonicalizeInput(type, CURRENT_EDITION, input, config.limits().maxPayloadBytes());
       return true;
     } catch (RefusedException unreadable) {
       return false;
@@ -1048,7 +1050,7 @@ final class Commands {
           type == null
               ? Payloads.ofRequests().decode(what, Object.class, json)
               : Payloads.ofRequests()
-                  .withNumbersOf(type.edition())
+                  .withNumbersOf(CURRENT_EDITION)
                   .decode(what, type.inputType(), json);
     } catch (PayloadException malformed) {
       throw RequestErrors.badRequest(
@@ -1061,10 +1063,10 @@ final class Commands {
                 ? Arrays.equals(decrypt(what, storedSchedule.input()), json)
                 : isSameInput(
                     type,
-                    type.edition(),
+                    CURRENT_EDITION,
                     storedSchedule.input(),
                     canonicalizeInput(
-                        type, type.edition(), json, config.limits().maxPayloadBytes())));
+                        type, CURRENT_EDITION, json, config.limits().maxPayloadBytes())));
     return storedSchedule != null && unchanged ? storedSchedule.input() : sealInput(json);
   }
 
@@ -1084,8 +1086,8 @@ final class Commands {
     }
     // Compared in both directions, because the replacement may remove a property that this build
     // does not know.
-    return isSameInput(type, type.edition(), resealed, json)
-            && isSameInput(type, type.edition(), json, storedJson)
+    return isSameInput(type, CURRENT_EDITION, resealed, json)
+            && isSameInput(type, CURRENT_EDITION, json, storedJson)
         ? resealed
         : sealInput(json);
   }

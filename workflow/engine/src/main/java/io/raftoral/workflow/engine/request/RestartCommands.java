@@ -6,7 +6,6 @@ import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.base.RestartWarnings;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.lifecycle.Runs;
@@ -196,7 +195,6 @@ final class RestartCommands {
     RunInfo parent = child == null ? null : reader.lineages().currentParent(child);
     if (child == null
         || parent == null
-        || !parent.has(EditionFeature.FINAL_CHILD_FAILURES)
         || reader.status(parent).ended()
         || reader.request(child, request.requestId()).known()) {
       return;
@@ -280,10 +278,9 @@ final class RestartCommands {
     RunHead head = reader.head(source);
     long signalCount =
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
-    // Read before the journal, which the effect enters when it ends. Edition 1 restarts despite it.
+    // Read before the journal, which the effect enters when it ends.
     boolean hasEffectInFlight =
-        source.has(EditionFeature.CAUTIOUS_RESTARTS)
-            && !head.status().ended()
+        !head.status().ended()
             && runs.activities(source.run(), Integer.MAX_VALUE).stream()
                 .anyMatch(activity -> activity.kind().equals("effect"));
     JournalCopy copy = copyJournal(source, position, request.dropsSignals());

@@ -2,12 +2,12 @@ package io.raftoral.workflow.engine.request;
 
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.RunFeature;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +53,7 @@ final class StaleCompletions {
 
   private static boolean isOfEarlierRun(UUID id, RunInfo current) {
     long run = CompletionToken.runOf(id);
-    return run == 0 ? RunFeature.RUN_IN_TOKENS.isIn(current.format()) : run < current.run();
+    return run == 0 ? RecordedRule.RUN_IN_TOKENS.isIn(current.format()) : run < current.run();
   }
 
   /** Whether the run was restarted with a copy of the journal entry that created the completion. */

@@ -9,7 +9,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 @SpringBootApplication
 public class Service {
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Checkout {
     private final Bank bank;
 

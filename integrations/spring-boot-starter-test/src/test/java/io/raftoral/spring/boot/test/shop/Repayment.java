@@ -7,7 +7,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.time.Duration;
 
 /** Retries the task that {@link Bank} handles. */
-@DistributedWorkflow(edition = 3)
+@DistributedWorkflow
 public class Repayment {
   private static final TaskType<String, String> REFUND =
       TaskType.of("refund", String.class, String.class)

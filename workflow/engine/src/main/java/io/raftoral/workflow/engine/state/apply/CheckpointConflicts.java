@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -34,7 +34,7 @@ final class CheckpointConflicts {
       case Outcome.Ended _ -> withoutLastTurn(run, checkpoint);
       // An edition 2 sender waits for this outcome, so nothing follows it.
       case Outcome.MessageSent sent
-          when run.info.has(EditionFeature.CONFIRMED_SENDS) && isUndeliverable(writer, sent) -> {
+          when run.info.has(RecordedRule.CONFIRMED_SENDS) && isUndeliverable(writer, sent) -> {
         List<ByteString> outcomes = new ArrayList<>(checkpoint.outcomes());
         Outcome.EntryTag tag = OutcomeCodec.decodeTag(outcomes.removeLast());
         outcomes.add(

@@ -4,7 +4,7 @@ import io.raftoral.proto.v1.WorkflowProto.ChildVisit;
 import io.raftoral.proto.v1.WorkflowProto.ChildVisits;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -293,7 +293,7 @@ final class ChildCascade {
       return;
     }
     writer.deferred.chargeRead(parent.inputBytes());
-    if (parent.has(EditionFeature.UNAWAITED_CHILD_WARNINGS)) {
+    if (parent.has(RecordedRule.UNAWAITED_CHILD_WARNINGS)) {
       writer.warnings.add(
           parent.withoutLargeInput(),
           RunWarning.CHILD_CANCELLED,

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.apply;
 
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.engine.state.codec.RolloutCodec;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
@@ -110,6 +111,7 @@ public final class DeploymentState {
         announcements.values().stream().filter(each -> isMember(each.node())).toList();
     writer.cooperativeTypes = TypeTrait.COOPERATIVE.agreedBy(members);
     writer.editions = TypeTrait.agreedEditions(members);
+    writer.oldFormats = Announcement.oldFormats(members);
   }
 
   private void remember(NodeTypes node) {

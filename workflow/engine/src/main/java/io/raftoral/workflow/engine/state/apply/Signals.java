@@ -9,7 +9,7 @@ import io.raftoral.proto.v1.WorkflowProto.SuppliedResult;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
@@ -146,7 +146,7 @@ public final class Signals {
   Applied.RequestStatus classifyMessage(
       RunInfo info, String requestId, String name, byte[] value, RequestFingerprint fingerprint) {
     Applied.RequestStatus status = classifyDuplicate(info, requestId, fingerprint);
-    if (status == Applied.RequestStatus.KNOWN || info.has(EditionFeature.STRICT_REDELIVERIES)) {
+    if (status == Applied.RequestStatus.KNOWN || info.has(RecordedRule.STRICT_REDELIVERIES)) {
       return status;
     }
     RequestState earlier = writer.request(info, requestId);
@@ -171,7 +171,7 @@ public final class Signals {
 
   /** Older editions promise not to compare encrypted values, or the content of long ones. */
   private static boolean ignoresContent(RunInfo info, String name, byte[] value) {
-    return !info.has(EditionFeature.STRICT_REDELIVERIES)
+    return !info.has(RecordedRule.STRICT_REDELIVERIES)
         && RequestFingerprint.summaryIgnores(value)
         && !CompletionToken.isResponse(name);
   }
@@ -404,7 +404,7 @@ public final class Signals {
   void transferToContinuation(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
     copyRecentRequests(from.info, to.info);
     String cancelReason =
-        from.info.has(EditionFeature.PERSISTENT_CANCELLATION)
+        from.info.has(RecordedRule.PERSISTENT_CANCELLATION)
             ? from.asks().cancelReason()
             : from.asks().unobservedCancelReason();
     if (cancelReason != null) {

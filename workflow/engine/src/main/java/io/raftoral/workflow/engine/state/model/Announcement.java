@@ -7,6 +7,7 @@ import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -43,6 +44,7 @@ public record Announcement(
   private static final String RUNS_ON = "#runs-on ";
   private static final String SETTING = "#setting ";
   private static final String EXPORTER = "#exporter:";
+  private static final String OLD_FORMAT = "#old-format ";
   private static final String SCHEMA = "#schema ";
   private static final Pattern CODE =
       Pattern.compile("#code ([0-9a-f]{8}) ([0-9a-f]{8}) (every|some) (.+)");
@@ -226,6 +228,27 @@ public record Announcement(
 
   public static TypeVersion schemaEntry(TypeVersion type, String schema) {
     return new TypeVersion(SCHEMA + type.type() + " " + schema, type.version());
+  }
+
+  /** Returns the entry with which a test limits the format of a type's runs. */
+  public static TypeVersion oldFormatEntry(TypeVersion type, int format) {
+    return new TypeVersion(OLD_FORMAT + format + " " + type.type(), type.version());
+  }
+
+  /** Returns the oldest format in the members' {@linkplain #oldFormatEntry entries} by type. */
+  public static Map<TypeVersion, Integer> oldFormats(List<Command.NodeTypes> members) {
+    Map<TypeVersion, Integer> formats = new HashMap<>();
+    for (Command.NodeTypes member : members) {
+      for (TypeVersion entry : withPrefix(member.types(), OLD_FORMAT)) {
+        split(
+            entry,
+            ' ',
+            (format, type) ->
+                formats.merge(
+                    new TypeVersion(type, entry.version()), Integer.valueOf(format), Math::min));
+      }
+    }
+    return formats;
   }
 
   public static TypeVersion traitEntry(TypeVersion type, TypeTrait trait) {

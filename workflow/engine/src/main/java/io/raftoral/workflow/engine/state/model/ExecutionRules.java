@@ -1,8 +1,7 @@
 package io.raftoral.workflow.engine.state.model;
 
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.RunFeature;
 
 /**
  * The execution rules that are fixed when a run starts, because its journal can only be replayed
@@ -16,9 +15,9 @@ public record ExecutionRules(boolean cooperative, int recordedEdition, int journ
   /** The recorded edition of a journal that was started before format 6. */
   public static final int BEFORE_EDITIONS = 0;
 
-  /** Whether a run that starts with these rules in {@code runFormat} has a feature. */
-  public boolean has(RunFeature feature, int runFormat) {
-    return feature.isEnabled(runFormat, knownJournalFormat());
+  /** Whether a run that starts with these rules in {@code runFormat} has a rule. */
+  public boolean has(RecordedRule rule, int runFormat) {
+    return rule.appliesTo(edition(), runFormat, knownJournalFormat());
   }
 
   /** Returns the format in which the journal was started, or 0 if that was before format 6. */
@@ -27,12 +26,7 @@ public record ExecutionRules(boolean cooperative, int recordedEdition, int journ
     return recordedEdition == BEFORE_EDITIONS ? 0 : Math.max(Format.SIXTH, journalFormat);
   }
 
-  /** Whether the run's edition has a feature. */
-  public boolean has(EditionFeature feature) {
-    return feature.isIn(edition());
-  }
-
-  /** Returns the run's edition, which may be older than the one that the deployed code declares. */
+  /** Returns the run's edition. */
   public int edition() {
     return Math.max(1, recordedEdition);
   }

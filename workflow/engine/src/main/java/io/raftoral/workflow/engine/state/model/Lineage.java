@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.state.model;
 
 import static io.raftoral.workflow.engine.state.model.RunInfo.Origin.NO_RUN;
 
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,9 +55,7 @@ public record Lineage(
     Lineage lineage = run.lineage();
     long original = originalOf(run);
     boolean keepsEarlierLineages =
-        lineage.isStart()
-            || original == lineage.first
-            || !run.has(EditionFeature.FORGOTTEN_ID_REUSE);
+        lineage.isStart() || original == lineage.first || !run.has(RecordedRule.FORGOTTEN_ID_REUSE);
     return lineage.remembered.stream()
         .filter(each -> each >= original || (keepsEarlierLineages && lineage.excludes(each)))
         .toList();

@@ -3,13 +3,12 @@ package io.raftoral.workflow.engine.state.model;
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -508,7 +507,7 @@ public record RunInfo(
   private boolean isSinceRestartSource(long other, int childFormat) {
     boolean spansRestarts =
         FormatFeature.CHILDREN_OF_DELETED_RESTARTS.isIn(childFormat)
-            && has(EditionFeature.EXCLUSIVE_CHILD_IDS)
+            && has(RecordedRule.EXCLUSIVE_CHILD_IDS)
             && lineage().original() != Origin.NO_RUN;
     return other > (spansRestarts ? lineage().original() : lineage().restartOf()) && other < run;
   }
@@ -593,14 +592,14 @@ public record RunInfo(
     return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
   }
 
-  /** Whether the run has a behaviour that depends on its format or edition. */
-  public boolean has(RunFeature feature) {
-    return rules.has(feature, format);
+  /** Whether the run has a rule that older stored runs lack. */
+  public boolean has(RecordedRule rule) {
+    return rules.has(rule, format);
   }
 
-  /** Whether the run's edition has a feature. */
-  public boolean has(EditionFeature feature) {
-    return rules.has(feature);
+  /** Returns a codec that rejects a value that would lose state, unless the run predates that. */
+  public Payloads checked(Payloads codec) {
+    return has(RecordedRule.REJECTED_VALUE_LOSS) ? codec.rejectingLoss() : codec;
   }
 
   /** Returns the codec that reads this run's input, which may be older than the run. */

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.proto.v1.WorkflowProto.FinishedRun;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.ExpiryKeys;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -11,7 +12,6 @@ import io.raftoral.workflow.engine.state.model.ExpiryPartition;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.wire.RunFeature;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,7 +67,7 @@ public final class ExpiryIndex {
     FinishedRun entry = withoutManifest(info);
     long positions = head.main().next() - 1;
     if (mayHaveManifest(head)
-        && RunFeature.EXPIRY_MANIFEST.isIn(info.format())
+        && RecordedRule.EXPIRY_MANIFEST.isIn(info.format())
         && !isChild(info)
         && !run.hasForkedBranches()
         && positions <= MAX_MANIFEST_POSITIONS) {
@@ -127,7 +127,7 @@ public final class ExpiryIndex {
 
   /** Removes a run from whichever index lists it. */
   void remove(RunInfo info, RunHead head) {
-    if (!RunFeature.EXPIRY_MANIFEST.isIn(info.format())) {
+    if (!RecordedRule.EXPIRY_MANIFEST.isIn(info.format())) {
       writer.delete(writer.keys.ended(info.slot(), head.endedMs(), info.run()));
     }
     if (isTimeOrdered()) {

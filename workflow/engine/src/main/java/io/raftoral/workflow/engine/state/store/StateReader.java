@@ -12,7 +12,7 @@ import io.raftoral.workflow.RunAction;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.ExecutionCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
@@ -816,7 +816,7 @@ public sealed class StateReader permits StateWriter {
     RunInfo run = parent;
     while (run != null && !run.isRestartOfParentOf(child)) {
       run =
-          run.lineage().isRestart() && parent.has(EditionFeature.EXCLUSIVE_CHILD_IDS)
+          run.lineage().isRestart() && parent.has(RecordedRule.EXCLUSIVE_CHILD_IDS)
               ? lineages().previous(run)
               : null;
     }

@@ -6,7 +6,7 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.base.RestartWarnings;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -24,7 +24,6 @@ import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -157,6 +156,9 @@ public final class StateWriter extends StateReader {
 
   /** The oldest edition that the members declare for each type, unless that is 1. */
   public Map<TypeVersion, Integer> editions = Map.of();
+
+  /** The formats that tests give to the runs of some types, through {@code OldRules}. */
+  public Map<TypeVersion, Integer> oldFormats = Map.of();
 
   public StateWriter(KeyLayout keys, StateStore store, IdFilter ids) {
     super(keys, store, ids);
@@ -549,11 +551,17 @@ public final class StateWriter extends StateReader {
   /** Returns the rules of a run of this type that starts now. */
   public ExecutionRules rulesFor(String type, int version) {
     TypeVersion key = new TypeVersion(type, version);
-    int edition = Math.min(editions.getOrDefault(key, 1), TypeTrait.newestEdition(meta.format()));
+    int format = runFormat(type, version);
+    int edition = Math.min(editions.getOrDefault(key, 1), TypeTrait.newestEdition(format));
     return new ExecutionRules(
-        FormatFeature.COOPERATIVE_RUNS.isIn(meta.format()) && cooperativeTypes.contains(key),
-        FormatFeature.EDITIONS.isIn(meta.format()) ? edition : ExecutionRules.BEFORE_EDITIONS,
-        RunFeature.JOURNAL_FORMAT.isIn(meta.format()) ? meta.format() : 0);
+        FormatFeature.COOPERATIVE_RUNS.isIn(format) && cooperativeTypes.contains(key),
+        FormatFeature.EDITIONS.isIn(format) ? edition : ExecutionRules.BEFORE_EDITIONS,
+        RecordedRule.JOURNAL_FORMAT.isIn(format) ? format : 0);
+  }
+
+  private int runFormat(String type, int version) {
+    return Math.min(
+        meta.format(), oldFormats.getOrDefault(new TypeVersion(type, version), meta.format()));
   }
 
   /** Starts a run, which becomes the newest run of its workflow ID. */
@@ -581,6 +589,7 @@ public final class StateWriter extends StateReader {
       boolean hasStartMessage) {
     int slot = KeyLayout.slot(workflowId);
     noteIdReused(slot, workflowId);
+    int format = runFormat(type, version);
     RunInfo info =
         new RunInfo(
             meta.nextRun(),
@@ -591,12 +600,12 @@ public final class StateWriter extends StateReader {
             input,
             clockMs(),
             origin,
-            meta.format(),
+            format,
             owners.slot(workflowId, type, version),
             rules,
             hasStartMessage
                 && rules.cooperative()
-                && !rules.has(EditionFeature.EAGER_START_MESSAGES));
+                && !rules.has(RecordedRule.EAGER_START_MESSAGES, format));
     meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
     markDirty(run);

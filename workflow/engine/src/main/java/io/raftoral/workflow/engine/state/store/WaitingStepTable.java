@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.state.store;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.WaitingStep;
 import io.raftoral.workflow.RetryLaterException;
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
@@ -135,7 +135,7 @@ public final class WaitingStepTable {
   public static boolean mayEndHandler(RunInfo info, Outcome outcome) {
     return info.cooperative()
         && outcome instanceof Outcome.BranchEnded(Result result)
-        && (result instanceof Result.Value || info.has(EditionFeature.ISOLATED_HANDLER_FAILURES));
+        && (result instanceof Result.Value || info.has(RecordedRule.ISOLATED_HANDLER_FAILURES));
   }
 
   private static boolean mayChangeRecord(Outcome outcome) {

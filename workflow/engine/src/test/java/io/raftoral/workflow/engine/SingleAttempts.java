@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
@@ -11,26 +12,28 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 
 /**
- * Runs a test's workflow code in edition 3. Its side effects get the required time limit, and
- * otherwise keep the default options of older editions, so that one scenario serves all editions.
- * {@code StepDefaultsTest} covers the newer defaults.
+ * Gives the side effects of a test's workflow a time limit that never expires and, unless they
+ * state otherwise, a single attempt that a cancellation interrupts. {@code StepDefaultsTest} covers
+ * the default options.
  */
-record Edition3<I, O>(WorkflowCode<I, O> code) implements WorkflowCode<I, O> {
+record SingleAttempts<I, O>(WorkflowCode<I, O> code) implements WorkflowCode<I, O> {
   static <I, O> WorkflowType<I, O> of(WorkflowType<I, O> type) {
+    if (type.code() instanceof SingleAttempts || type.code() instanceof SignalTypes) {
+      return type;
+    }
     return new WorkflowType<>(
-            type.name(),
-            type.version(),
-            type.inputClass(),
-            type.resultClass(),
-            new Edition3<>(type.code()),
-            type.standby(),
-            type.queries(),
-            type.inputType(),
-            type.resultType(),
-            type.runsOn(),
-            type.searchable(),
-            type.suspendOn())
-        .withEdition(3);
+        type.name(),
+        type.version(),
+        type.inputClass(),
+        type.resultClass(),
+        new SingleAttempts<>(type.code()),
+        type.standby(),
+        type.queries(),
+        type.inputType(),
+        type.resultType(),
+        type.runsOn(),
+        type.searchable(),
+        type.suspendOn());
   }
 
   @Override
