@@ -43,7 +43,7 @@ abstract class Scenarios {
 
   /** Starts a three-node cluster with node 1 as its leader. */
   TestCluster three(WorkflowType<?, ?>... types) {
-    return elected(types);
+    return elected(Stream.of(types).map(SingleAttempts::of).toArray(WorkflowType<?, ?>[]::new));
   }
 
   /** Like {@link #three}, with changed types and the newest format. */
@@ -56,7 +56,7 @@ abstract class Scenarios {
     return testCluster;
   }
 
-  /** Like {@link #three}, but always in the first format. */
+  /** Like {@link #three}, but with unchanged types. */
   final TestCluster elected(WorkflowType<?, ?>... types) {
     TestCluster testCluster = TestCluster.of(3, types);
     cluster.set(testCluster);

@@ -22,18 +22,19 @@ record SingleAttempts<I, O>(WorkflowCode<I, O> code) implements WorkflowCode<I, 
       return type;
     }
     return new WorkflowType<>(
-        type.name(),
-        type.version(),
-        type.inputClass(),
-        type.resultClass(),
-        new SingleAttempts<>(type.code()),
-        type.standby(),
-        type.queries(),
-        type.inputType(),
-        type.resultType(),
-        type.runsOn(),
-        type.searchable(),
-        type.suspendOn());
+            type.name(),
+            type.version(),
+            type.inputClass(),
+            type.resultClass(),
+            new SingleAttempts<>(type.code()),
+            type.standby(),
+            type.queries(),
+            type.inputType(),
+            type.resultType(),
+            type.runsOn(),
+            type.searchable(),
+            type.suspendOn())
+        .withOldRules(type.oldRules());
   }
 
   @Override
