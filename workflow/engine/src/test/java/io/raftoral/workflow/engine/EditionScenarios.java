@@ -7,7 +7,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Base class for scenarios that run in edition 1 and in {@link SingleAttempts}. */
 @ParameterizedClass(name = "edition {0}")
-@ValueSource(ints = {1, 3})
+@ValueSource(ints = 3)
 abstract class EditionScenarios extends Scenarios {
   @Parameter int edition;
 

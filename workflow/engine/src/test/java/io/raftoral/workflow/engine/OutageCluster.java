@@ -83,7 +83,10 @@ final class OutageCluster {
   }
 
   Effect<String> step(WorkflowContext context, String name) {
-    return context.sideEffect(name, String.class, this::book).withRetry(TWICE);
+    return context
+        .sideEffect(name, String.class, this::book)
+        .withHeartbeatTimeout(Duration.ofDays(365))
+        .withRetry(TWICE);
   }
 
   /** Lets the run finish, and checks which calls had distinct operation keys. */

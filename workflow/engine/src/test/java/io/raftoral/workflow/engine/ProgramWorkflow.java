@@ -34,6 +34,9 @@ final class ProgramWorkflow {
   static final Duration SLEEP = Duration.ofSeconds(1);
   static final String UNKNOWN = "unknown";
 
+  /** Never expires, because tests keep calls blocked for as long as they like. */
+  private static final Duration STEP_TIMEOUT = Duration.ofDays(365);
+
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 
   final WorkflowType<String, String> type =
@@ -67,6 +70,7 @@ final class ProgramWorkflow {
                                 world().call(effect, traceSoFar);
                                 return world().fresh();
                               })
+                          .withTimeout(STEP_TIMEOUT)
                           .call());
                 }
                 case 'm' -> {
@@ -82,6 +86,7 @@ final class ProgramWorkflow {
                                   world().call(effect, traceSoFar);
                                   return world().fresh();
                                 })
+                            .withTimeout(STEP_TIMEOUT)
                             .withDelivery(Delivery.AT_MOST_ONCE)
                             .call());
                   } catch (OutcomeUnknownException unknown) {

@@ -24,32 +24,33 @@ import java.util.stream.IntStream;
 final class RacingCluster {
   static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** The three combinations of scheduler and edition. */
+  /** The rules that a stored run may have. Other tests use {@link RacingCluster#type}. */
   enum Rules {
-    THREADS,
-    EDITION_1,
-    EDITION_2,
-    EDITION_3;
+    THREADS(OldRules.THREADS),
+    EDITION_1(OldRules.EDITION_1),
+    EDITION_2(OldRules.EDITION_2),
+    EDITION_3(OldRules.NONE);
 
-    /** Whether these rules include the features that edition 2 introduced. */
+    @SuppressWarnings("ImmutableEnumChecker") // a record of primitives
+    private final OldRules rules;
+
+    Rules(OldRules rules) {
+      this.rules = rules;
+    }
+
+    /** Whether these rules include those that edition 2 introduced. */
     boolean includeEdition2() {
-      return this == EDITION_2 || this == EDITION_3;
+      return rules.edition() >= 2;
     }
 
     WorkflowType<String, String> type(WorkflowCode<String, String> code) {
       return type("w", code);
     }
 
-    @SuppressWarnings("deprecation")
     WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-      WorkflowType<String, String> type =
-          WorkflowType.of(name, 1, String.class, String.class, code);
-      return switch (this) {
-        case THREADS -> type.withOldRules(OldRules.THREADS);
-        case EDITION_1 -> type.withOldRules(OldRules.EDITION_1);
-        case EDITION_2 -> type.withOldRules(OldRules.EDITION_2);
-        case EDITION_3 -> SingleAttempts.of(type);
-      };
+      return this == EDITION_3
+          ? RacingCluster.type(name, code)
+          : WorkflowType.of(name, 1, String.class, String.class, code).withOldRules(rules);
     }
   }
 
@@ -61,8 +62,21 @@ final class RacingCluster {
     nodes = deployed.three;
   }
 
+  RacingCluster(WorkflowType<?, ?>... types) {
+    this(Format.NEWEST, types);
+  }
+
   static RacingCluster running(WorkflowType<?, ?>... types) {
-    return new RacingCluster(Format.NEWEST, types).start();
+    return new RacingCluster(types).start();
+  }
+
+  /** Returns the type "w", whose steps make {@link SingleAttempts}. */
+  static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
+    return type("w", code);
+  }
+
+  static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
+    return SingleAttempts.of(WorkflowType.of(name, 1, String.class, String.class, code));
   }
 
   RacingCluster start() {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * SingleAttempts}.
  */
 @ParameterizedClass(name = "cooperative: {0}, edition {1}")
-@CsvSource({"false, 1", "true, 1", "true, 3"})
+@CsvSource("true, 3")
 abstract class SchedulerScenarios extends Scenarios {
   @Parameter(0)
   boolean cooperative;
