@@ -2,7 +2,6 @@ package io.raftoral.simulation.server;
 
 import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.Rule;
@@ -97,8 +96,7 @@ final class StateMachineLint {
                     index,
                     new PlainCode("", method, List.of(name)),
                     Application.loadedWith(type, name),
-                    KnownCalls.SHIPPED,
-                    EditionFeature.NEWEST_EDITION)
+                    KnownCalls.SHIPPED)
                     .stream())
         .filter(finding -> REMEDIES.containsKey(finding.rule()))
         .filter(finding -> !finding.what().contains(OWN_STATE))

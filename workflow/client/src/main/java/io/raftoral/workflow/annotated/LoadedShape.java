@@ -45,7 +45,7 @@ final class LoadedShape {
     DistributedWorkflow annotation = type.getAnnotation(DistributedWorkflow.class);
     String declaredName = annotation == null ? "" : annotation.name();
     String name = declaredName.isEmpty() ? type.getSimpleName() : declaredName;
-    List<WorkflowShape.Method> entries = entries(annotation == null ? 0 : annotation.edition());
+    List<WorkflowShape.Method> entries = entries();
     List<WorkflowShape.Problem> problems = new ArrayList<>();
     if (annotation == null) {
       problems.add(problem(name + " has no @DistributedWorkflow: add it, with a version"));
@@ -70,7 +70,7 @@ final class LoadedShape {
     return new WorkflowShape.Problem(type.getName().replace('.', '/'), "", message);
   }
 
-  private List<WorkflowShape.Method> entries(int edition) {
+  private List<WorkflowShape.Method> entries() {
     EntryCandidates candidates = new EntryCandidates();
     for (Class<?> owner : classHierarchy) {
       Arrays.stream(owner.getDeclaredFields())
@@ -85,8 +85,7 @@ final class LoadedShape {
     }
     return candidates.left(
         Arrays.stream(type.getAnnotations())
-            .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")),
-        edition);
+            .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")));
   }
 
   /** Whether a method is a side effect, a side effect's helper or a handler. */

@@ -1,11 +1,9 @@
 package io.raftoral.workflow.annotated;
 
-import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.ReplicatedMap;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.UnwrittenFields;
@@ -29,34 +27,38 @@ import org.slf4j.LoggerFactory;
 final class PayloadChecks {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadChecks.class);
 
-  private static final Payloads OLDEST_FORMAT = Payloads.of(Format.FIRST);
   private static final Payloads NEWEST_FORMAT = Payloads.of(Format.NEWEST);
 
   private final Set<Type> seen = new HashSet<>();
-  private final Set<String> warned = new HashSet<>();
+
   private final List<String> problems = new ArrayList<>();
 
-  private final int edition;
+  private PayloadChecks() {}
 
-  private PayloadChecks(int edition) {
-    this.edition = edition;
-  }
+  /**
+   * The result of the checks.
+   *
+   * @param exchanged the types of the arguments and results that clients exchange, with their
+   *     components
+   * @param problems what would be lost
+   */
+  record Result(Set<Type> exchanged, List<String> problems) {}
 
   /**
    * Checks the parameters and results of the entry method and the handlers, the results of side
    * effects, and the replicated fields.
    *
-   * @return the types of the arguments and results that clients exchange, with their components
-   * @throws ConfigurationException listing what would be lost
+   * @param withCollections whether to create samples of the contents of replicated collections,
+   *     which runs their constructors and static initializers
    */
-  static Set<Type> check(WorkflowClass workflow) {
-    PayloadChecks checks = new PayloadChecks(TypedHandler.editionOf(workflow.type()));
+  static Result check(WorkflowClass workflow, boolean withCollections) {
+    PayloadChecks checks = new PayloadChecks();
     checks.method(workflow.entry(), workflow.arguments(), workflow.returned());
-    workflow.handlers().stream()
-        .filter(each -> !each.isBridged())
+    workflow
+        .handlers()
         .forEach(each -> checks.method(each.method(), each.arguments(), each.returned()));
     Set<Type> exchanged = Set.copyOf(checks.seen);
-    PayloadChecks collections = new PayloadChecks(checks.edition);
+
     for (Class<?> each = workflow.type();
         each != null && each != Object.class;
         each = each.getSuperclass()) {
@@ -72,32 +74,16 @@ final class PayloadChecks {
           checks.check(
               "field " + each.getSimpleName() + "." + field.getName(),
               Generics.resolve(workflow.type(), field.getGenericType()));
-        } else if (field.getType() == ReplicatedMap.class
-            || field.getType() == ReplicatedList.class) {
-          collections.collection(
+        } else if (withCollections
+            && (field.getType() == ReplicatedMap.class
+                || field.getType() == ReplicatedList.class)) {
+          checks.collection(
               "field " + each.getSimpleName() + "." + field.getName(),
               Generics.resolve(workflow.type(), field.getGenericType()));
         }
       }
     }
-    if (EditionFeature.CHECKED_COLLECTIONS.isIn(checks.edition)) {
-      checks.problems.addAll(collections.problems);
-    } else {
-      collections.problems.forEach(each -> LintWarnings.warn(LOG, each));
-    }
-    if (!checks.problems.isEmpty()) {
-      throw new ConfigurationException(
-          "workflow class "
-              + workflow.type().getName()
-              + " has values that do not survive a JSON round trip:\n  - "
-              + String.join("\n  - ", checks.problems)
-              + "\nUse records, enums, sealed types of records, or collections of them, or another supported class (docs/values.md)");
-    }
-    workflow.handlers().stream()
-        .filter(TypedHandler::isBridged)
-        .forEach(each -> checks.method(each.method(), each.arguments(), each.returned()));
-    checks.problems.forEach(each -> LintWarnings.warn(LOG, each));
-    return exchanged;
+    return new Result(exchanged, checks.problems);
   }
 
   private static String displayName(Method method) {
@@ -125,9 +111,7 @@ final class PayloadChecks {
       if (!keys.isEmpty()) {
         problems.add(what + ": " + keys);
       }
-      if (makesSamplesOfContents()) {
-        check(what, arguments.getLast());
-      }
+      check(what, arguments.getLast());
     } catch (RuntimeException | Error noSample) {
       if (noSample instanceof ExceptionInInitializerError
           || noSample.getCause() instanceof ExceptionInInitializerError) {
@@ -143,11 +127,6 @@ final class PayloadChecks {
     }
   }
 
-  /** A sample runs constructors and static initializers earlier than older programs expect. */
-  private boolean makesSamplesOfContents() {
-    return EditionFeature.CHECKED_COLLECTIONS.isIn(edition);
-  }
-
   /** Returns why a map with such keys cannot be stored; empty if it can. */
   private String checkKeys(Type key) {
     if (key instanceof Class<?> plain
@@ -157,10 +136,8 @@ final class PayloadChecks {
           + plain.getSimpleName()
           + " implement Comparable, or use strings as keys";
     }
-    return makesSamplesOfContents()
-        ? NEWEST_FORMAT.roundTrip(
-            new Generics.Parameterized(Map.class, List.of(key, String.class), null))
-        : "";
+    return NEWEST_FORMAT.roundTrip(
+        new Generics.Parameterized(Map.class, List.of(key, String.class), null));
   }
 
   /**
@@ -172,29 +149,19 @@ final class PayloadChecks {
       return;
     }
     String unwritten = UnwrittenFields.find(type);
-    if (unwritten != null && EditionFeature.REJECTED_VALUE_LOSS.isIn(edition)) {
+    if (unwritten != null) {
       problems.add(what + ": " + unwritten);
       return;
     }
     String problem = NEWEST_FORMAT.roundTrip(type);
     if (!problem.isEmpty()) {
-      String message =
+      problems.add(
           what
               + ", a "
               + (type instanceof Class<?> plain ? plain.getSimpleName() : type)
               + ": "
-              + problem;
-      if (!EditionFeature.REJECTED_VALUE_LOSS.isIn(edition)
-          && OLDEST_FORMAT.roundTrip(type).isEmpty()) {
-        // Only a warning, so that a working service still starts after an upgrade.
-        LintWarnings.warn(LOG, message);
-      } else {
-        problems.add(message);
-      }
+              + problem);
       return;
-    }
-    if (unwritten != null && warned.add(unwritten)) {
-      LintWarnings.warn(LOG, what + ": " + unwritten);
     }
     switch (type) {
       case ParameterizedType generic -> {

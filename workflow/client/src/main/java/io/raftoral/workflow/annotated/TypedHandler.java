@@ -1,7 +1,6 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.AnnotatedClasses;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.WorkflowShape;
@@ -18,7 +17,6 @@ record TypedHandler(
     @Nullable Method validator,
     Arguments arguments,
     ReturnValue returned,
-    int edition,
     boolean isBridged)
     implements AnnotatedClasses.PlainHandler {
 
@@ -32,18 +30,11 @@ record TypedHandler(
         validator == null ? null : WorkflowClass.method(type, validator),
         new Arguments(type, method),
         ReturnValue.of(type, method),
-        editionOf(type),
         handler.isBridged());
   }
 
   TypedHandler returning(ReturnValue result) {
-    return new TypedHandler(kind, name, method, validator, arguments, result, edition, isBridged);
-  }
-
-  /** Returns the edition of a workflow class or interface. */
-  static int editionOf(Class<?> type) {
-    DistributedWorkflow annotation = type.getAnnotation(DistributedWorkflow.class);
-    return annotation == null ? 1 : Math.max(1, annotation.edition());
+    return new TypedHandler(kind, name, method, validator, arguments, result, isBridged);
   }
 
   @Override

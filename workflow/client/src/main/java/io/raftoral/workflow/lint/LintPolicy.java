@@ -4,11 +4,8 @@ import io.raftoral.workflow.ConfigurationException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.EnumSet;
-import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -16,12 +13,10 @@ import java.util.stream.Collectors;
  * or rejected.
  *
  * @param severities the severity of every rule
- * @param strict the rules that were explicitly set to {@link Severity#ERROR}; at registration, they
- *     also reject code that an older release accepted
  */
-public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
+public record LintPolicy(Map<Rule, Severity> severities) {
   /** The policy in which every rule has its default severity. */
-  public static final LintPolicy DEFAULT = new LintPolicy(Map.of(), Set.of());
+  public static final LintPolicy DEFAULT = new LintPolicy(Map.of());
 
   /** The policy that disables all rules. */
   public static final LintPolicy NONE = DEFAULT.withAll(Severity.OFF);
@@ -36,12 +31,6 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
       all.put(rule, given == null ? rule.severity() : given);
     }
     severities = Collections.unmodifiableMap(all);
-    strict = Set.copyOf(strict);
-  }
-
-  /** Creates a policy with the given severities and no strict rules. */
-  public LintPolicy(Map<Rule, Severity> severities) {
-    this(severities, Set.of());
   }
 
   /** Returns the severity of a rule's findings. */
@@ -49,25 +38,10 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
     return severities.getOrDefault(rule, rule.severity());
   }
 
-  /**
-   * Returns the severity of a finding when a class is registered. A finding that release 0.1.0 did
-   * not detect is at most a warning unless its rule is strict, so that a working service still
-   * starts after an upgrade.
-   *
-   * @param isRecent whether release 0.1.0 did not detect the finding
-   */
-  public Severity atRegistration(Rule rule, boolean isRecent) {
-    Severity severity = severity(rule);
-    return severity == Severity.ERROR && isRecent && !strict.contains(rule)
-        ? Severity.WARNING
-        : severity;
-  }
-
   /** Returns a policy that gives all rules the same severity. */
   public LintPolicy withAll(Severity severity) {
     return new LintPolicy(
-        Arrays.stream(Rule.values()).collect(Collectors.toMap(rule -> rule, rule -> severity)),
-        severity == Severity.ERROR ? EnumSet.allOf(Rule.class) : Set.of());
+        Arrays.stream(Rule.values()).collect(Collectors.toMap(rule -> rule, rule -> severity)));
   }
 
   /** Returns a copy in which all errors are downgraded to warnings. */
@@ -82,12 +56,7 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   public LintPolicy with(Rule rule, Severity severity) {
     EnumMap<Rule, Severity> changed = new EnumMap<>(severities);
     changed.put(rule, severity);
-    Set<Rule> strictRules = new HashSet<>(strict);
-    strictRules.remove(rule);
-    if (severity == Severity.ERROR) {
-      strictRules.add(rule);
-    }
-    return new LintPolicy(changed, strictRules);
+    return new LintPolicy(changed);
   }
 
   /**

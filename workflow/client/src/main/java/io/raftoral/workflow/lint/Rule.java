@@ -96,6 +96,18 @@ public enum Rule {
       Severity.ERROR,
       "only the fields of the workflow's own object, superclasses included, are replicated: this one is not",
       "move the field into the workflow class, or remove @Replicated and assign the whole object to a field there"),
+  /** Sharing state between branches, handlers and queries in a way that is often a mistake. */
+  SHARED_STATE(
+      "shared-state",
+      Severity.WARNING,
+      "other code of the run may see or change the state at an unexpected time",
+      "assign a changed copy"),
+  /** Using types that do not survive a JSON round trip. */
+  VALUE(
+      "value",
+      Severity.ERROR,
+      "replicas and replays see only what the journal stores",
+      "use records, enums, sealed types of records, or collections of them"),
   /** Using locks. */
   LOCK(
       "lock",

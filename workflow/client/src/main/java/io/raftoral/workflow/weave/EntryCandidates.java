@@ -1,6 +1,5 @@
 package io.raftoral.workflow.weave;
 
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.KotlinCode;
 import io.raftoral.workflow.weave.WorkflowShape.Method;
 import java.lang.reflect.Modifier;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Selects the entry method of a workflow class, from either its class file or reflection. */
 public final class EntryCandidates {
@@ -87,19 +87,27 @@ public final class EntryCandidates {
    * Returns the remaining candidates. A valid class has exactly one.
    *
    * @param inKotlin whether to exclude generated property accessors
-   * @param edition in edition 1, a lone public accessor takes precedence over non-public methods
    */
-  public List<Method> left(boolean inKotlin, int edition) {
-    List<Method> left = left(publicMethods, inKotlin, edition);
+  public List<Method> left(boolean inKotlin) {
+    // A lone public accessor and a non-public method are equally likely to be the entry method, and
+    // stored runs have used either one.
+    return Stream.concat(left(inKotlin, false).stream(), left(inKotlin, true).stream())
+        .distinct()
+        .toList();
+  }
+
+  private List<Method> left(boolean inKotlin, boolean skipsAccessors) {
+    List<Method> left = left(publicMethods, inKotlin, skipsAccessors);
     // Released programs rely on the methods of a package-private superclass not competing.
     Map<String, Method> all = new LinkedHashMap<>(publicMethods);
     all.putAll(bridgedMethods);
-    return left.size() == 1 ? left : left(all, inKotlin, edition);
+    return left.size() == 1 ? left : left(all, inKotlin, skipsAccessors);
   }
 
-  private List<Method> left(Map<String, Method> publicMethods, boolean inKotlin, int edition) {
+  private List<Method> left(
+      Map<String, Method> publicMethods, boolean inKotlin, boolean skipsAccessors) {
     boolean onlyAccessorsArePublic =
-        EditionFeature.NON_PUBLIC_ENTRY_METHODS.isIn(edition)
+        skipsAccessors
             && !nonPublicMethods.isEmpty()
             && publicMethods.values().stream().allMatch(this::isAccessor);
     Map<String, Method> candidates =

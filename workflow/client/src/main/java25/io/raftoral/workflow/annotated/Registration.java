@@ -2,13 +2,12 @@ package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
+import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.Effects;
@@ -18,7 +17,9 @@ import io.raftoral.workflow.weave.WovenClass;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
@@ -42,7 +43,7 @@ public final class Registration {
   public static WorkflowType<?, ?> of(
       Class<?> type, boolean weave, LintPolicy lint, Object... dependencies) {
     WorkflowClass workflow = WorkflowClass.of(type);
-    Set<Type> payloads = PayloadChecks.check(workflow);
+    Set<Type> payloads = RegistrationLint.checkPayloads(workflow, lint);
     RegistrationLint.check(type, lint);
     if (!weave && !type.isAnnotationPresent(WovenClass.class)) {
       throw new ConfigurationException(
@@ -52,38 +53,44 @@ public final class Registration {
               + " off: run io.raftoral.workflow.weave.WeaveMain on its directory of classes after compiling"
               + " (docs/annotations.md), or remove weaveAtRegistration(false)");
     }
+    if (Twin.isWovenInPart(type)) {
+      String problem =
+          "Another workflow class has woven "
+              + type.getName()
+              + " only in part, so side effects in its superclasses may run on every node. Register "
+              + type.getName()
+              + " first; if that adds a step, deploy it as a new version";
+      RegistrationLint.report(type, Rule.IO, List.of(problem), lint);
+    }
     Class<?> woven = Twin.of(type);
     Effects.check(woven);
     RegistrationLint.checkValues(type, payloads, lint);
-    boolean checksWrites =
-        EditionFeature.UNRECORDED_STATE_BLOCKS.isIn(
-            type.getAnnotation(DistributedWorkflow.class).edition());
     WorkflowObject objects =
-        new WorkflowObject(
-            type, woven, dependencies, checksWrites ? RegistrationLint.ownedState(type) : Set.of());
+        new WorkflowObject(type, woven, dependencies, RegistrationLint.ownedState(type));
     AnnotatedCode code = new AnnotatedCode(workflow, objects);
     WorkflowType<Object, Object> plain = workflow.plain(code);
-    if (EditionFeature.WOVEN_SERVICE_CALLS.isIn(3)) {
-      checkServices(type, dependencies);
-    }
+    checkServices(type, dependencies, lint);
     return code.withQueries(plain);
   }
 
-  private static void checkServices(Class<?> type, Object[] dependencies) {
+  private static void checkServices(Class<?> type, Object[] dependencies, LintPolicy policy) {
+    List<String> lostResults = new ArrayList<>();
+    List<String> ignoredOptions = new ArrayList<>();
     for (Method effect : ServiceCalls.check(type)) {
-      checkResult(effect);
-      Arrays.stream(dependencies)
-          .filter(effect.getDeclaringClass()::isInstance)
-          .forEach(
-              service -> {
-                checkOverrides(effect, service);
-                RegistrationLint.checkResult(effect, service.getClass());
-              });
+      checkResult(effect, lostResults);
+      for (Object service : dependencies) {
+        if (effect.getDeclaringClass().isInstance(service)) {
+          checkOverrides(effect, service, ignoredOptions);
+          RegistrationLint.checkResult(effect, service.getClass());
+        }
+      }
     }
+    RegistrationLint.report(type, Rule.VALUE, lostResults, policy);
+    RegistrationLint.report(type, Rule.IO, ignoredOptions, policy);
   }
 
-  /** Rejects options on an implementation, because those of the declared type apply. */
-  private static void checkOverrides(Method effect, Object service) {
+  /** Finds options on an implementation, although those of the declared type apply. */
+  private static void checkOverrides(Method effect, Object service, List<String> problems) {
     for (Class<?> each = service.getClass();
         each != null && effect.getDeclaringClass().isAssignableFrom(each);
         each = each.getSuperclass()) {
@@ -98,7 +105,7 @@ public final class Registration {
             && Arrays.equals(method.getParameterTypes(), effect.getParameterTypes())
             && (hasOtherDefaults
                 || options != null && !options.equals(effect.getAnnotation(SideEffect.class)))) {
-          throw new ConfigurationException(
+          problems.add(
               String.format(
                   Locale.ROOT,
                   "the options of @SideEffect %s.%s would be ignored, because the workflow calls it through %s: move them there",
@@ -110,7 +117,7 @@ public final class Registration {
     }
   }
 
-  private static void checkResult(Method effect) {
+  private static void checkResult(Method effect, List<String> problems) {
     Type result = effect.getGenericReturnType();
     // Only the service's class at run time binds a type variable.
     boolean isKnown =
@@ -123,7 +130,7 @@ public final class Registration {
     String problem =
         unsupported == null ? Payloads.of(Format.NEWEST).roundTrip(result) : unsupported;
     if (!problem.isEmpty()) {
-      throw new ConfigurationException(
+      problems.add(
           "the result of @SideEffect "
               + effect.getDeclaringClass().getSimpleName()
               + "."

@@ -6,7 +6,6 @@ import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
@@ -14,13 +13,13 @@ import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.Severity;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.lint.scan.KnownCalls;
+import io.raftoral.workflow.lint.scan.LintMessage;
 import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.lint.scan.PayloadTypes;
 import io.raftoral.workflow.lint.scan.Scan;
 import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.lint.scan.Suppressions;
 import io.raftoral.workflow.weave.ResultTypes;
-import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WeavingGroup;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,11 +33,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Enumeration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +51,11 @@ import org.slf4j.LoggerFactory;
  * registered.
  */
 final class RegistrationLint {
+  static final String LOSES_VALUES = " has values that do not survive a JSON round trip";
+
+  private static final String SUPPORTED_VALUES =
+      "Use records, enums, sealed types of records, or collections of them, or another supported class (docs/values.md)";
+
   /** Cached, because a property test registers its class for every try. */
   private static final ClassValue<Set<String>> OWNED_STATE =
       new ClassValue<>() {
@@ -95,69 +103,85 @@ final class RegistrationLint {
     Scan.Result scanned = Scan.of(index, model, Application.loadedWith(type, name), shared.rules);
     StateLint state = StateLint.of(index, model, Application.loadedWith(type, name));
     state.addNotes(scanned.notes());
-    List<Finding> findings = state.withoutSafeSharing(scanned.findings());
-    boolean isLenient =
-        !EditionFeature.STRICT_REGISTRATION.isIn(ShapeReader.declaredEdition(model));
-    for (Finding finding : findings) {
-      if (policy.atRegistration(finding.rule(), isLenient && finding.isWarnOnly())
-          == Severity.WARNING) {
-        LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + finding.message());
-      }
-    }
-    List<String> misuses = new ArrayList<>();
-    PayloadTypes.of(index, model).forEach(each -> misuses.add(each.message()));
-    LostValues.in(index, model).forEach(each -> misuses.add(each.message()));
-    scanned.misuses().forEach(each -> misuses.add(each.message()));
-    // Release 0.1.0 accepted these misuses, so in edition 1 only the strictest policy rejects them.
-    if (!misuses.isEmpty()
-        && (isLenient
-            ? policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))
-            : policy.severities().containsValue(Severity.ERROR))) {
-      throw new ConfigurationException(
-          "workflow class "
-              + type.getName()
-              + " uses unsupported features:\n"
-              + misuses.stream().map(each -> "  - " + each).collect(Collectors.joining("\n")));
-    }
-    misuses.forEach(
-        each -> LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + each));
-    List<Finding> errors =
-        findings.stream()
-            .filter(
-                each ->
-                    policy.atRegistration(each.rule(), isLenient && each.isWarnOnly())
-                        == Severity.ERROR)
-            .toList();
-    if (!errors.isEmpty()) {
-      throw new ConfigurationException(
-          "workflow class "
-              + type.getName()
-              + " is not deterministic:\n"
-              + errors.stream()
-                  .map(each -> "  - " + each.message())
-                  .collect(Collectors.joining("\n"))
-              + "\nTo allow intentional nondeterminism, add @AllowNondeterminism(reason = \"…\")");
-    }
-    report("workflow class " + type.getName(), state.advisories(), policy);
+    List<LintMessage> messages = new ArrayList<>(PayloadTypes.of(index, model));
+    messages.addAll(LostValues.in(index, model));
+    messages.addAll(scanned.misuses());
+    String workflow = "workflow class " + type.getName();
+    Consumer<String> log = warning -> LintWarnings.warn(LOG, workflow + ": " + warning);
+    report(workflow + " uses unsupported features", messages, policy, log);
+    report(
+        workflow + " is not deterministic",
+        state.withoutSafeSharing(scanned.findings()).stream()
+            .map(each -> each.toMessage(false))
+            .toList(),
+        policy,
+        log);
+    report(workflow + " has lint errors", state.advisories(), policy, log);
   }
 
   /**
-   * Logs findings about steps and shared state.
+   * Logs the findings that are warnings.
    *
-   * @throws ConfigurationException if the policy makes some of them errors
+   * @throws ConfigurationException listing the errors, if there are any
    */
-  static void report(String workflow, List<StateLint.Advisory> advisories, LintPolicy policy) {
-    StringBuilder errors = new StringBuilder();
-    for (StateLint.Advisory each : advisories) {
+  static void report(
+      String heading, List<LintMessage> messages, LintPolicy policy, Consumer<String> log) {
+    report(heading, messages, policy, log, Suppressions::advice);
+  }
+
+  /** Reports problems of a workflow class as a whole, unless the class suppresses their rule. */
+  static void report(Class<?> type, Rule rule, List<String> problems, LintPolicy policy) {
+    if (problems.isEmpty() || !isEnabled(type, rule, policy)) {
+      return;
+    }
+    String workflow = "workflow class " + type.getName();
+    report(
+        workflow + (rule == Rule.VALUE ? LOSES_VALUES : " has lint errors"),
+        problems.stream().map(each -> new LintMessage(rule, "", 0, "", each)).toList(),
+        policy,
+        warning -> LintWarnings.warn(LOG, workflow + ": " + warning),
+        rules -> Suppressions.advice(rules, "the workflow class"));
+  }
+
+  private static void report(
+      String heading,
+      List<LintMessage> messages,
+      LintPolicy policy,
+      Consumer<String> log,
+      Function<Stream<Rule>, String> advice) {
+    Set<LintMessage> errors = new LinkedHashSet<>();
+    for (LintMessage each : messages) {
       switch (each.severity(policy)) {
-        case ERROR -> errors.append("\n  - ").append(each.message());
-        case WARNING -> LintWarnings.warn(LOG, workflow + ": " + each.message());
+        case ERROR -> errors.add(each);
+        case WARNING -> log.accept(each.message());
         case OFF -> {}
       }
     }
     if (!errors.isEmpty()) {
-      throw new ConfigurationException(workflow + " has lint errors:" + errors);
+      throw new ConfigurationException(
+          errors.stream()
+                  .map(each -> "  - " + each.message() + "\n")
+                  .collect(Collectors.joining("", heading + ":\n", ""))
+              + advice.apply(errors.stream().map(LintMessage::rule)));
     }
+  }
+
+  private static synchronized boolean isEnabled(Class<?> type, Rule rule, LintPolicy policy) {
+    ClassIndex index = shared(type.getClassLoader()).index;
+    ClassModel model = Objects.requireNonNull(index.find(type.getName().replace('.', '/')));
+    return policy.severity(rule) != Severity.OFF && !Suppressions.allows(index, model, rule);
+  }
+
+  /** Runs the {@link PayloadChecks}, and returns the types that clients exchange. */
+  static Set<Type> checkPayloads(WorkflowClass workflow, LintPolicy policy) {
+    PayloadChecks.Result result =
+        PayloadChecks.check(workflow, isEnabled(workflow.type(), Rule.VALUE, policy));
+    report(
+        workflow.type(),
+        Rule.VALUE,
+        result.problems().stream().map(each -> each + ". " + SUPPORTED_VALUES).toList(),
+        policy);
+    return result.exchanged();
   }
 
   /** Reports values that are decoded as another class than the woven code expects. */
@@ -166,24 +190,19 @@ final class RegistrationLint {
     ClassIndex index = shared(type.getClassLoader()).index;
     ClassModel model = Objects.requireNonNull(index.find(name));
     Set<String> copied = WeavingGroup.isWoven(model) ? Set.of() : WeavingGroup.of(index, name);
-    boolean isError =
-        EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(ShapeReader.declaredEdition(model))
-            && policy.severity(Rule.IO) == Severity.ERROR
-            && !Suppressions.allows(model, Rule.IO);
-    for (Type each : payloads) {
-      if (copied.contains(each.getTypeName().replaceFirst("<.*", "").replace('.', '/'))) {
-        String message =
-            each.getTypeName()
-                + " refers to the workflow class "
-                + type.getName()
-                + ", so registration copies it, and runs and handlers that receive or return it fail."
-                + " Move that code into the workflow class, let it take an interface, or weave at build time";
-        if (isError) {
-          throw new ConfigurationException("[io] " + message);
-        }
-        LintWarnings.warn(LOG, message);
-      }
-    }
+    List<String> problems =
+        payloads.stream()
+            .map(Type::getTypeName)
+            .filter(each -> copied.contains(each.replaceFirst("<.*", "").replace('.', '/')))
+            .map(
+                each ->
+                    each
+                        + " refers to the workflow class "
+                        + type.getName()
+                        + ", so registration copies it, and runs and handlers that receive or return it fail."
+                        + " Move that code into the workflow class, let it take an interface, or weave at build time")
+            .toList();
+    report(type, Rule.IO, problems, policy);
     for (Class<?> each = type; each != null; each = each.getSuperclass()) {
       for (Method method : each.getDeclaredMethods()) {
         if (method.isAnnotationPresent(SideEffect.class) && !method.isBridge()) {
@@ -208,7 +227,7 @@ final class RegistrationLint {
     }
   }
 
-  /** Returns the fields of an edition 2 class that hold mutable objects of one run. */
+  /** Returns the fields of a class that hold mutable objects of one run. */
   static Set<String> ownedState(Class<?> type) {
     return OWNED_STATE.get(type);
   }
@@ -245,14 +264,10 @@ final class RegistrationLint {
     ClassModel model = shared.index.find(name);
     List<Finding> findings = new ArrayList<>();
     for (PlainCode each :
-        model == null
-            ? List.<PlainCode>of()
-            : EditionFeature.STRICT_REGISTRATION.isIn(3)
-                ? PlainCode.of(shared.index, model, code)
-                : PlainCode.in(shared.index, model)) {
+        model == null ? List.<PlainCode>of() : PlainCode.of(shared.index, model, code)) {
       if (each.workflow().isEmpty() || each.workflow().equals(type.name())) {
         findings.addAll(
-            Scan.of(shared.index, each, Application.loadedWith(code, name), shared.rules, 3));
+            Scan.of(shared.index, each, Application.loadedWith(code, name), shared.rules));
       }
     }
     return findings;

@@ -38,14 +38,14 @@ public final class DeclaredOptions {
         + owner
         + "."
         + effect.method().methodName()
-        + " has no time limit, which edition 3 requires: write @SideEffect(timeout = \"10s\"), or add @SideEffectDefaults(timeout = \"10s\") to "
+        + " has no time limit: write @SideEffect(timeout = \"10s\"), or add @SideEffectDefaults(timeout = \"10s\") to "
         + owner
         + ". A heartbeatTimeout also counts";
   }
 
   /**
-   * Whether edition 3 retries an exception and all of its subclasses, and then waits for an
-   * operator instead of throwing it.
+   * Whether the step retries an exception and all of its subclasses, and then waits for an operator
+   * instead of throwing it.
    *
    * @param waitsByDefault false in an update handler, and for a workflow's own tool
    */

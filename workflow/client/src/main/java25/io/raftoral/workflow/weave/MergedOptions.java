@@ -90,7 +90,7 @@ final class MergedOptions {
     if (written == null) {
       throw new ConfigurationException(
           withDefaults
-              ? "the default options of edition 3 need the class file of "
+              ? "the default options of side effects need the class file of "
                   + name
                   + ", which its class loader does not provide"
               : "@SideEffectDefaults needs the class file of "

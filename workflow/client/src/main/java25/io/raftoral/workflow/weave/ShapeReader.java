@@ -1,6 +1,6 @@
 package io.raftoral.workflow.weave;
 
-import io.raftoral.workflow.base.EditionFeature;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
@@ -61,15 +61,14 @@ public final class ShapeReader {
     return Annotated.has(model, "DistributedWorkflow");
   }
 
-  /** Returns the edition that a workflow class declares, or 0. */
-  public static int declaredEdition(ClassModel model) {
-    int stated = statedEdition(model);
-    return stated == 0 ? 3 : stated;
-  }
-
-  private static int statedEdition(ClassModel model) {
-    Annotation annotation = Annotated.find(model, "DistributedWorkflow");
-    return annotation == null ? 0 : Annotated.number(annotation, "edition", 0);
+  /** Returns the error for code that declares an edition, other than the current one. */
+  public static String invalidEdition(String workflow, int edition, String declaration) {
+    return workflow
+        + " declares edition "
+        + edition
+        + ", but new runs have one behaviour, which differs from that edition's."
+        + " Follow docs/edition-1.md#upgrade-steps, and remove "
+        + declaration;
   }
 
   private WorkflowShape read() {
@@ -106,9 +105,7 @@ public final class ShapeReader {
     List<ClassModel> lineage = index.lineage(model);
     lineage.forEach(this::checkMethods);
     namedByEffects = EffectChecks.check(lineage, this::problem);
-    if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(declaredEdition(model))) {
-      EffectChecks.checkTimeLimits(index, lineage, this::problem);
-    }
+    EffectChecks.checkTimeLimits(index, lineage, this::problem);
     new FieldChecks(index, this::problem).check(lineage);
     List<HandlerMethod> handlers = new HandlerReader(lineage, this::problem).read();
     return new WorkflowShape(name, version, entry(lineage), handlers, problems);
@@ -126,23 +123,9 @@ public final class ShapeReader {
   }
 
   private void checkEdition(Annotation annotation) {
-    int edition = declaredEdition(model);
-    if (edition < 0 || edition > EditionFeature.NEWEST_EDITION) {
-      problem(
-          model,
-          "",
-          className + ": edition must be " + EditionFeature.EDITIONS + ", but is " + edition);
-    }
-    if (EditionFeature.ALWAYS_COOPERATIVE.isIn(edition)
-        && !Annotated.constant(annotation, "scheduling", "AUTOMATIC").equals("AUTOMATIC")) {
-      problem(
-          model,
-          "",
-          className
-              + " declares a scheduler, but edition "
-              + edition
-              + " is always cooperative: remove \"scheduling\"."
-              + " Open runs keep their scheduler");
+    int edition = Annotated.number(annotation, "edition", RecordedRule.CURRENT_EDITION);
+    if (edition != RecordedRule.CURRENT_EDITION) {
+      problem(model, "", invalidEdition(className, edition, "the attribute"));
     }
   }
 
@@ -239,8 +222,7 @@ public final class ShapeReader {
         }
       }
     }
-    List<WorkflowShape.Method> entryMethods =
-        candidates.left(Annotated.isKotlin(model), declaredEdition(model));
+    List<WorkflowShape.Method> entryMethods = candidates.left(Annotated.isKotlin(model));
     if (entryMethods.size() == 1) {
       WorkflowShape.Method entryMethod = entryMethods.getFirst();
       checkSuspends(

@@ -1,10 +1,8 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.Debugger;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import java.lang.classfile.ClassModel;
@@ -82,32 +80,29 @@ public final class Twin {
     TwinHolder holder = TWINS.get(type);
     synchronized (Twin.class) {
       if (holder.registered == Void.class) {
-        if (holder.twin != Void.class
-            && !holder
-                .names
-                .keySet()
-                .containsAll(
-                    WeavingGroup.of(new Twin(type).index, type.getName().replace('.', '/')))) {
-          // Weaving it again would add steps to open runs.
-          String problem =
-              "Another workflow class has woven "
-                  + type.getName()
-                  + " only in part, so side effects in its superclasses may run on every node. Register "
-                  + type.getName()
-                  + " first; if that adds a step, deploy it as a new version";
-          DistributedWorkflow declared = type.getAnnotation(DistributedWorkflow.class);
-          if (declared != null
-              && EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(declared.edition())) {
-            throw new ConfigurationException(problem);
-          }
-          LoggerFactory.getLogger(Twin.class).warn("{}", problem);
-        }
         holder.registered =
             holder.twin == Void.class || LoadTimeWeaver.hasWoven(type)
                 ? new Twin(type).define()
                 : holder.twin;
       }
       return holder.registered;
+    }
+  }
+
+  /**
+   * Whether another workflow class has given a class a twin that lacks a part of the class's own
+   * group. {@link #of} returns that twin, because weaving it again would add steps to open runs.
+   */
+  public static boolean isWovenInPart(Class<?> type) {
+    TwinHolder holder = TWINS.get(type);
+    synchronized (Twin.class) {
+      return holder.registered == Void.class
+          && holder.twin != Void.class
+          && (!type.isAnnotationPresent(WovenClass.class) || LoadTimeWeaver.hasWoven(type))
+          && !holder
+              .names
+              .keySet()
+              .containsAll(WeavingGroup.of(new Twin(type).index, type.getName().replace('.', '/')));
     }
   }
 

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.weave;
 
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.constantpool.ClassEntry;
@@ -20,7 +19,6 @@ import java.util.Set;
 public final class WeavingGroup {
   private final ClassIndex index;
   private final Map<String, String> names = new LinkedHashMap<>();
-  private boolean weavesServiceCalls;
 
   private WeavingGroup(ClassIndex index) {
     this.index = index;
@@ -46,8 +44,6 @@ public final class WeavingGroup {
 
   private void collect(String workflow) {
     List<ClassModel> lineage = index.lineage(model(index, workflow));
-    weavesServiceCalls =
-        EditionFeature.WOVEN_SERVICE_CALLS.isIn(ShapeReader.declaredEdition(lineage.getFirst()));
     int top = 0;
     for (int i = 0; i < lineage.size(); i++) {
       if (ClassWeaver.isPart(lineage.get(i))) {
@@ -55,7 +51,7 @@ public final class WeavingGroup {
       }
     }
     // An annotated superclass may already have a twin, whose own superclass cannot change.
-    if (top == 0 && weavesServiceCalls) {
+    if (top == 0) {
       for (int i = 1; i < lineage.size(); i++) {
         top = new ServiceCalls(index, lineage.get(i)).effects().isEmpty() ? top : i;
       }
@@ -118,7 +114,7 @@ public final class WeavingGroup {
         return true;
       }
     }
-    return weavesServiceCalls && !new ServiceCalls(index, model).effects().isEmpty();
+    return !new ServiceCalls(index, model).effects().isEmpty();
   }
 
   private boolean extendsWoven(String name) {

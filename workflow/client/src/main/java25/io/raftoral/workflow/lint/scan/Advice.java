@@ -60,7 +60,7 @@ final class Advice {
           fix(
               Rule.IO,
               ".*" + UNWOVEN,
-              "annotate a method of the workflow class itself, and call this one there, or call it from a workflow class with edition = 3; either adds a step, so deploy it as a new version if runs are open"),
+              "call it in the body of a side effect; that adds a step, so deploy it as a new version if runs are open"),
           fix(
               Rule.IO,
               ".*" + UNWOVEN_CALLER,

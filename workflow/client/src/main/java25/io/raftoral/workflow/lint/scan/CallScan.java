@@ -149,11 +149,6 @@ final class CallScan {
       }
       if (callee != null
           && scan.isEffect(callee)
-          && scan.effectVisibility().isMissedInEditionOne(callee)) {
-        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.MISSED_BY_BUILD, line, true);
-      }
-      if (callee != null
-          && scan.isEffect(callee)
           && scan.effectVisibility().bypassesCopy(visit, callee)) {
         visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.IN_ORIGINAL, line, true);
       }

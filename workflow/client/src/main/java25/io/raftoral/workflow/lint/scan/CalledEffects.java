@@ -4,6 +4,7 @@ import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.DeclaredOptions;
 import io.raftoral.workflow.bytecode.SourceNames;
+import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.reflect.AccessFlag;
 import java.util.LinkedHashMap;
@@ -13,11 +14,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The annotated side effects that edition 3 code calls as steps. */
+/** The annotated side effects that workflow code calls as steps. */
 final class CalledEffects {
   private final ClassIndex index;
   private final Set<Declared> effects = new LinkedHashSet<>();
-  private final Map<Declared, Misuse> unlimited = new LinkedHashMap<>();
+  private final Map<Declared, LintMessage> unlimited = new LinkedHashMap<>();
 
   CalledEffects(ClassIndex index) {
     this.index = index;
@@ -30,14 +31,14 @@ final class CalledEffects {
     boolean isValidated =
         caller.scan().isWorkflow(ClassIndex.name(effect.owner()))
             && !effect.owner().flags().has(AccessFlag.INTERFACE);
-    if (!isValidated && !options.hasTimeLimit()) {
+    if (!isValidated && !options.hasTimeLimit() && !Suppressions.allows(caller, Rule.WAIT)) {
       String owner = ClassIndex.name(caller.in().owner());
       String name = effect.method().methodName().stringValue();
       String message =
           options.missingTimeLimit()
               + ". It is called in "
               + SourceNames.position(caller.in(), line);
-      unlimited.putIfAbsent(effect, new Misuse(owner, line, name, message));
+      unlimited.putIfAbsent(effect, new LintMessage(Rule.WAIT, owner, line, name, message));
     }
     return effects.add(effect);
   }
@@ -48,7 +49,7 @@ final class CalledEffects {
   }
 
   /** Returns the first call of each side effect that has no time limit. */
-  List<Misuse> unlimited() {
+  List<LintMessage> unlimited() {
     return List.copyOf(unlimited.values());
   }
 

@@ -4,7 +4,6 @@ import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.analysis.StepSites;
 import io.raftoral.workflow.analysis.StepSites.Failure;
 import io.raftoral.workflow.analysis.StepSites.Step;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -76,27 +75,21 @@ final class CatchRules {
     calls = steps.calls();
   }
 
-  static List<Violation> check(StateTrace trace, StepSites.InMethod steps, int edition) {
+  static List<Violation> check(StateTrace trace, StepSites.InMethod steps) {
     CatchRules rules = new CatchRules(trace, steps);
     for (ExceptionCatch caught : rules.flow.catches) {
       if (type(caught).equals(EFFECT_FAILED)) {
         rules.checkWrapperCatch(caught);
       } else if (rules.receivesCancellation(caught)) {
-        if (EditionFeature.PERSISTENT_CANCELLATION.isIn(edition)) {
-          rules.checkCleanup(caught);
-        } else {
-          rules.checkLoop(caught);
-        }
+        rules.checkCleanup(caught);
       }
-      if (EditionFeature.SAFE_STEP_DEFAULTS.isIn(edition)) {
-        rules.checkRetried(caught);
-      }
+      rules.checkRetried(caught);
     }
     return rules.found;
   }
 
   /** Finds the {@code catch (RuntimeException e)} clauses that a step's timeout passes by. */
-  static List<Violation> missedTimeouts(StateTrace trace, StepSites.InMethod steps, int edition) {
+  static List<Violation> missedTimeouts(StateTrace trace, StepSites.InMethod steps) {
     CatchRules rules = new CatchRules(trace, steps);
     return rules.flow.catches.stream()
         .filter(caught -> type(caught).equals("java/lang/RuntimeException"))
@@ -105,10 +98,7 @@ final class CatchRules {
                 rules
                     .steps(at -> rules.flow.covers(caught, at))
                     .filter(Step::throwsTimeout)
-                    .filter(
-                        step ->
-                            !EditionFeature.SAFE_STEP_DEFAULTS.isIn(edition)
-                                || !rules.waitsAfterTimeout(step))
+                    .filter(step -> !rules.waitsAfterTimeout(step))
                     .limit(1)
                     .map(
                         step ->
@@ -292,19 +282,6 @@ final class CatchRules {
                                     ? ""
                                     : ", or test Workflow.isStepFailure(e) if it is only for failures"))));
       }
-    }
-  }
-
-  private void checkLoop(ExceptionCatch caught) {
-    if (!type(caught).equals(CANCELLED)
-        && unguarded(caught).get(flow.indexOf(caught.tryStart()))
-        && caught.catchType().isPresent()) {
-      found.add(
-          new Violation(
-              Rule.WAIT,
-              lineOf(caught),
-              "a loop continues after catch (" + MethodCall.shown(type(caught)) + ")",
-              "in edition 1 that swallows a cancellation, and the loop starts further steps; rethrow WorkflowCancelledException, or use edition 3"));
     }
   }
 

@@ -30,14 +30,14 @@ final class Catches {
   /** The methods that call side effects, directly or indirectly. */
   private final Set<String> effectCallers = new HashSet<>();
 
-  private final Set<Misuse> found = new LinkedHashSet<>();
+  private final Set<LintMessage> found = new LinkedHashSet<>();
 
   Catches(Scan scan) {
     this.scan = scan;
     index = scan.index();
   }
 
-  List<Misuse> found() {
+  List<LintMessage> found() {
     return List.copyOf(found);
   }
 
@@ -63,10 +63,11 @@ final class Catches {
     // A module may store the field. Registration loads the modules, and repeats this check.
     FieldModel field =
         index.source().hasUnloadedJacksonModules() ? null : lostField(index, exception);
-    if (field != null && !Suppressions.allows(index, in, Rule.SUPPRESSION)) {
+    if (field != null && !Suppressions.allows(index, in, Rule.VALUE)) {
       String simple = simple(exception);
       found.add(
-          new Misuse(
+          new LintMessage(
+              Rule.VALUE,
               ClassIndex.name(in.owner()),
               line,
               callee.method().methodName().stringValue(),

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.lint.scan;
 
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -8,7 +7,6 @@ import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.Value.Known;
 import io.raftoral.workflow.weave.ServiceCalls;
-import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WeavingGroup;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
@@ -60,21 +58,16 @@ final class EffectVisibility {
     this.index = index;
     this.workflow = workflow;
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
-    weavesCalls =
-        model != null
-            && EditionFeature.WOVEN_SERVICE_CALLS.isIn(ShapeReader.declaredEdition(model));
+    weavesCalls = model != null;
     isWovenByBuild = model != null && WeavingGroup.isWoven(model);
   }
 
-  /** Whether woven code may call the side effects of any class, as in edition 2. */
+  /** Whether woven code may call the side effects of any class. Plain API code cannot. */
   boolean weavesCalls() {
     return weavesCalls;
   }
 
-  /**
-   * Reports the calls and method references in an edition 2 method that bypass a side effect's
-   * annotation.
-   */
+  /** Reports the calls and method references in a method that bypass a side effect's annotation. */
   void checkCalls(Visit visit) {
     int line = 0;
     for (var element : visit.scan().code(visit.in())) {
@@ -131,11 +124,6 @@ final class EffectVisibility {
                         && site.name().equalsString(effect.method().methodName().stringValue())
                         && site.asSymbol().bootstrapMethod() instanceof DirectMethodHandleDesc link
                         && link.methodName().equals("service"));
-  }
-
-  /** Like {@link #isMissedByBuild}, in edition 1, where only the side effect's own class counts. */
-  boolean isMissedInEditionOne(Declared effect) {
-    return isWovenByBuild && !weavesCalls && isCopied(effect);
   }
 
   /** Whether registration makes a woven copy of a method's class. */

@@ -49,10 +49,21 @@ public record Finding(
 
   /** Returns the message, with the location, the reason and the fix. */
   public String message() {
-    return "["
-        + rule.id()
-        + "] "
-        + what
+    return toMessage(false).message();
+  }
+
+  /** Like {@link #message}, worded for the plain API. */
+  public String plainMessage() {
+    return toMessage(true).message();
+  }
+
+  /** Returns the finding in the form in which all checks are reported. */
+  public LintMessage toMessage(boolean isPlain) {
+    return new LintMessage(rule, owner, line, member(), isPlain ? Advice.plain(text()) : text());
+  }
+
+  private String text() {
+    return what
         + " in "
         + where()
         + (path.isEmpty() ? "" : ", called by " + path)
@@ -60,11 +71,6 @@ public record Finding(
         + Advice.why(this)
         + "; "
         + Advice.instead(this);
-  }
-
-  /** Like {@link #message}, worded for the plain API. */
-  public String plainMessage() {
-    return Advice.plain(message());
   }
 
   /** The name of what is called, empty if nothing is. */

@@ -33,7 +33,7 @@ public final class LostValues {
 
   private final ClassIndex index;
   private final ClassModel checkedClass;
-  private final Set<Misuse> found = new LinkedHashSet<>();
+  private final Set<LintMessage> found = new LinkedHashSet<>();
 
   private LostValues(ClassIndex index, ClassModel checkedClass) {
     this.index = index;
@@ -41,7 +41,7 @@ public final class LostValues {
   }
 
   /** Checks one class, including its misused side effects. */
-  public static List<Misuse> in(ClassIndex index, ClassModel model) {
+  public static List<LintMessage> in(ClassIndex index, ClassModel model) {
     LostValues values = new LostValues(index, model);
     model.methods().forEach(values::checkCalls);
     values.found.addAll(MisusedEffects.in(index, model));
@@ -101,7 +101,7 @@ public final class LostValues {
   private void checkType(MethodModel method, int line, String called, Signature type) {
     String problem = ValueTypes.problem(index, type);
     if (problem != null
-        && !Suppressions.allows(index, new Declared(checkedClass, method), Rule.SUPPRESSION)) {
+        && !Suppressions.allows(index, new Declared(checkedClass, method), Rule.VALUE)) {
       add(
           ClassIndex.name(checkedClass),
           line,
@@ -113,7 +113,12 @@ public final class LostValues {
 
   private void add(String owner, int line, String member, String where, String problem) {
     found.add(
-        new Misuse(owner, line, member, where + " has a value that would be lost: " + problem));
+        new LintMessage(
+            Rule.VALUE,
+            owner,
+            line,
+            member,
+            where + " has a value that would be lost: " + problem));
   }
 
   private static String simple(ClassModel model) {

@@ -26,14 +26,14 @@ final class MisusedEffects {
   private static final String EFFECT = "io/raftoral/workflow/Effect";
 
   private final ClassModel checkedClass;
-  private final List<Misuse> found = new ArrayList<>();
+  private final List<LintMessage> found = new ArrayList<>();
 
   private MisusedEffects(ClassModel checkedClass) {
     this.checkedClass = checkedClass;
   }
 
   /** Checks one class. */
-  static List<Misuse> in(ClassIndex index, ClassModel model) {
+  static List<LintMessage> in(ClassIndex index, ClassModel model) {
     MisusedEffects effects = new MisusedEffects(model);
     for (MethodModel method : model.methods()) {
       List<CodeElement> code = method.code().map(each -> each.elementList()).orElse(List.of());
@@ -43,8 +43,7 @@ final class MisusedEffects {
                   each ->
                       each instanceof InvokeInstruction call
                           && call.type().stringValue().endsWith(")L" + EFFECT + ";"));
-      if (hasEffects
-          && !Suppressions.allows(index, new Declared(model, method), Rule.SUPPRESSION)) {
+      if (hasEffects && !Suppressions.allows(index, new Declared(model, method), Rule.IO)) {
         effects.checkNeverCalled(method, code);
         effects.checkCatchBlocks(method, code);
       }
@@ -134,7 +133,8 @@ final class MisusedEffects {
     String className = MethodCall.shown(ClassIndex.name(checkedClass));
     String methodName = SourceNames.method(method);
     found.add(
-        new Misuse(
+        new LintMessage(
+            Rule.IO,
             ClassIndex.name(checkedClass),
             line,
             member,

@@ -3,11 +3,11 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.payload.NonDataTypes;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
-import io.raftoral.workflow.weave.WorkflowShape.Problem;
 import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
@@ -33,18 +33,21 @@ public final class PayloadTypes {
   private static final Pattern CLASS_NAME = Pattern.compile("L([^;<]+)[;<]");
 
   private final ClassIndex index;
-  private final List<Problem> problems = new ArrayList<>();
+  private final List<LintMessage> problems = new ArrayList<>();
 
   private PayloadTypes(ClassIndex index) {
     this.index = index;
   }
 
   /** Checks all payload types of a workflow class. */
-  public static List<Problem> of(ClassIndex index, ClassModel workflow) {
+  public static List<LintMessage> of(ClassIndex index, ClassModel workflow) {
+    if (Suppressions.allows(index, workflow, Rule.VALUE)) {
+      return List.of();
+    }
     PayloadTypes types = new PayloadTypes(index);
     WorkflowShape shape = ShapeReader.read(index, workflow);
     types.method(workflow, shape.entry());
-    for (HandlerMethod each : shape.unbridgedHandlers()) {
+    for (HandlerMethod each : shape.handlers()) {
       types.method(workflow, each.method());
     }
     for (ClassModel each : index.lineage(workflow)) {
@@ -113,10 +116,12 @@ public final class PayloadTypes {
               ? Objects.requireNonNullElse(ValueTypes.problem(index, type), "")
               : problem;
     }
-    if (!problem.isEmpty()) {
+    if (!problem.isEmpty() && !Suppressions.allows(index, owner, Rule.VALUE)) {
       problems.add(
-          new Problem(
+          new LintMessage(
+              Rule.VALUE,
               ClassIndex.name(owner),
+              0,
               member,
               "the "
                   + role

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.analysis.PlainCode;
-import io.raftoral.workflow.base.EditionFeature;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -78,7 +77,7 @@ public final class Scan {
   private final String workflow;
   private final Predicate<String> isApplication;
   private final KnownCalls calls;
-  private final int edition;
+
   private final CalledEffects calledEffects;
   private final Services services;
   private final Identities identities;
@@ -126,13 +125,9 @@ public final class Scan {
       boolean isOriginal) {}
 
   private Scan(
-      ClassIndex index,
-      String workflow,
-      Predicate<String> isApplication,
-      KnownCalls calls,
-      int edition) {
+      ClassIndex index, String workflow, Predicate<String> isApplication, KnownCalls calls) {
     this.index = index;
-    this.edition = edition;
+
     calledEffects = new CalledEffects(index);
     this.workflow = workflow;
     this.calls = calls;
@@ -158,10 +153,9 @@ public final class Scan {
    *
    * @param findings nondeterministic code
    * @param misuses caught exceptions that cannot be rebuilt, and missing time limits
-   * @param notes findings that are not errors, because they are uncertain or because released
-   *     programs may have them
+   * @param notes uncertain findings
    */
-  public record Result(List<Finding> findings, List<Misuse> misuses, List<Finding> notes) {}
+  public record Result(List<Finding> findings, List<LintMessage> misuses, List<Finding> notes) {}
 
   /**
    * Scans a workflow class.
@@ -170,23 +164,17 @@ public final class Scan {
    */
   public static Result of(
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication, KnownCalls calls) {
-    Scan scan =
-        new Scan(
-            index,
-            ClassIndex.name(workflow),
-            isApplication,
-            calls,
-            ShapeReader.declaredEdition(workflow));
+    Scan scan = new Scan(index, ClassIndex.name(workflow), isApplication, calls);
     WorkflowShape shape = ShapeReader.read(index, workflow);
     List<Declared> entries = scan.constructors(workflow);
     scan.enter(entries, shape.entry());
-    List<Declared> bridged = new ArrayList<>();
+
     for (HandlerMethod each : shape.handlers()) {
       // Queries run on one node and record nothing, so they may be nondeterministic.
       if (each.kind() != HandlerMethod.Kind.QUERY) {
-        List<Declared> list = each.isBridged() && !scan.isStrict() ? bridged : entries;
-        scan.enter(list, each.method());
-        scan.enter(list, each.validator());
+
+        scan.enter(entries, each.method());
+        scan.enter(entries, each.validator());
       }
     }
     // LLM tools and the key methods of side effects are workflow code too.
@@ -206,18 +194,13 @@ public final class Scan {
     scan.instantiated.add(ClassIndex.name(workflow));
     scan.scanForErrors(scan.entryPoints(entries));
     BeanAnnotations.check(scan, workflow);
-    List<Finding> enforced =
-        scan.sorted().stream()
-            .filter(each -> scan.isStrict() || !each.what().endsWith(Advice.IN_ORIGINAL))
-            .toList();
-    List<Misuse> misuses =
+    List<Finding> enforced = scan.sorted();
+    List<LintMessage> misuses =
         Stream.concat(scan.catches.found().stream(), scan.calledEffects.unlimited().stream())
             .toList();
-    if (!bridged.isEmpty()
-        || scan.hasFunctionObjects
-        || !scan.instantiated.containsAll(scan.permitted)) {
+    if (scan.hasFunctionObjects || !scan.instantiated.containsAll(scan.permitted)) {
       scan.findsNotes = true;
-      entries.addAll(bridged);
+
       scan.permitted.forEach(scan::instantiate);
       scan.scanToFixedPoint(scan.entryPoints(entries));
     }
@@ -236,15 +219,11 @@ public final class Scan {
    * @param isApplication whether a class (with slashes) is the application's own
    */
   public static List<Finding> of(
-      ClassIndex index,
-      PlainCode code,
-      Predicate<String> isApplication,
-      KnownCalls calls,
-      int edition) {
+      ClassIndex index, PlainCode code, Predicate<String> isApplication, KnownCalls calls) {
     Declared method = code.method();
     boolean hasReceiver = !ClassIndex.isStatic(method.method()) && !code.captured().isEmpty();
     String receiverType = hasReceiver ? code.captured().getFirst() : "";
-    Scan scan = new Scan(index, receiverType, isApplication, calls, edition);
+    Scan scan = new Scan(index, receiverType, isApplication, calls);
     List<EntryPoint> entryPoints = new ArrayList<>();
     ClassModel receiverClass = receiverType.isEmpty() ? null : index.find(receiverType);
     if (receiverClass != null) {
@@ -285,7 +264,7 @@ public final class Scan {
    * ordinary code.
    */
   static List<Finding> ofAll(ClassIndex index, Collection<String> classes) {
-    Scan scan = new Scan(index, "", Set.copyOf(classes)::contains, KnownCalls.SHIPPED, 1);
+    Scan scan = new Scan(index, "", Set.copyOf(classes)::contains, KnownCalls.SHIPPED);
     List<Declared> entries = new ArrayList<>();
     for (String name : classes) {
       ClassModel owner = Objects.requireNonNull(index.find(name));
@@ -320,15 +299,10 @@ public final class Scan {
     return sorted();
   }
 
-  /** Whether the code that older editions only get notes about is scanned for errors. */
-  private boolean isStrict() {
-    return EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(edition);
-  }
-
   private void scanForErrors(List<EntryPoint> entryPoints) {
     do {
       scanToFixedPoint(entryPoints);
-    } while (isStrict() && instantiateDecoded(entryPoints));
+    } while (instantiateDecoded(entryPoints));
   }
 
   /** Adds the subclasses that decoding can create, and returns whether there are new ones. */
@@ -349,10 +323,10 @@ public final class Scan {
   private void scanToFixedPoint(List<EntryPoint> entryPoints) {
     Set<String> initialClasses = Set.copyOf(instantiated);
     scanRounds(entryPoints);
-    // A second scan with rotated loops can only clear findings, so it rejects no released program.
+    // A second scan with rotated loops can clear false findings.
     Predicate<Finding> isUnordered = each -> each.rule() == Rule.UNORDERED;
     if (findings.values().stream().anyMatch(isUnordered)) {
-      Scan rotated = new Scan(index, workflow, isApplication, calls, edition);
+      Scan rotated = new Scan(index, workflow, isApplication, calls);
       codes.forEach(
           (method, code) -> rotated.codes.put(method, LoopRotation.conditionsFirst(code)));
       if (!rotated.codes.equals(codes)) {
@@ -493,10 +467,10 @@ public final class Scan {
     return exempt.contains(lambda.site());
   }
 
-  /** Records a function that earlier releases did not scan, and returns whether to scan it now. */
+  /** Records a function object, and returns whether to scan it now, or only for notes. */
   boolean onFunctionObject(String type, Value object) {
     // For an object of an unknown class, all implementations of its interface are scanned.
-    if (isStrict() && (isApplication(object.type()) || !calledEffects.mayUse(type))) {
+    if (isApplication(object.type()) || !calledEffects.mayUse(type)) {
       return true;
     }
     hasFunctionObjects = true;
@@ -505,7 +479,7 @@ public final class Scan {
 
   /** Records a call of an annotated side effect. */
   void onEffect(Visit caller, MethodCall call, Declared effect, int line) {
-    if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition) && !caller.inInitializer()) {
+    if (!caller.inInitializer()) {
       hasNewFacts |= calledEffects.add(caller, effect, line);
       // A function argument executes as a part of the side effect.
       call.arguments().stream()
@@ -678,19 +652,10 @@ public final class Scan {
    */
   void report(Visit visit, Rule rule, String what, int line, boolean isWarnOnly, String origin) {
     // A suppression cannot suppress a finding about itself.
-    Suppressions.Coverage coverage =
-        rule == Rule.SUPPRESSION ? Suppressions.Coverage.NONE : Suppressions.of(visit, rule);
-    if (coverage == Suppressions.Coverage.FULL) {
+    if (rule != Rule.SUPPRESSION && Suppressions.allows(visit, rule)) {
       return;
     }
-    Finding found =
-        finding(
-            visit,
-            rule,
-            what,
-            line,
-            visit.path(),
-            isWarnOnly || coverage == Suppressions.Coverage.LEGACY_OVERLOAD);
+    Finding found = finding(visit, rule, what, line, visit.path(), isWarnOnly);
     Finding first = origin.isEmpty() ? found : consequences.putIfAbsent(rule + origin, found);
     if (first == null || first.place().equals(found.place())) {
       findings.merge(found.place(), found, Scan::moreSevere);
@@ -703,18 +668,16 @@ public final class Scan {
 
   /** Returns the taint for a violation in a static initializer, or null if it is suppressed. */
   @Nullable Finding taint(Visit visit, KnownCalls.Broken violation, String what, int line) {
-    return Suppressions.of(visit, violation.rule()) == Suppressions.Coverage.FULL
+    return Suppressions.allows(visit, violation.rule())
         ? null
         : finding(visit, violation.rule(), what, line, "", violation.isWarnOnly());
   }
 
   /** Reports a read of a tainted field, at the call that caused the taint. */
   void report(Visit reader, Finding taint, String field, boolean isWarnOnly) {
-    Suppressions.Coverage coverage = Suppressions.of(reader, taint.rule());
-    if (coverage != Suppressions.Coverage.FULL) {
+    if (!Suppressions.allows(reader, taint.rule())) {
       String what = taint.what() + " for " + field;
-      boolean warns =
-          isWarnOnly || reader.isWarnOnly() || coverage == Suppressions.Coverage.LEGACY_OVERLOAD;
+      boolean warns = isWarnOnly || reader.isWarnOnly();
       Finding found =
           new Finding(
               taint.rule(),

@@ -1,7 +1,5 @@
 package io.raftoral.workflow.lint.scan;
 
-import io.raftoral.workflow.Scheduling;
-import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.analysis.StateEvent;
 import io.raftoral.workflow.analysis.StateEvent.Kind;
@@ -11,20 +9,14 @@ import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.analysis.StateRules;
 import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.analysis.StepSites;
-import io.raftoral.workflow.base.EditionFeature;
-import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.SourceNames;
-import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Rule;
-import io.raftoral.workflow.lint.Severity;
-import io.raftoral.workflow.weave.ShapeReader;
 import java.lang.classfile.ClassModel;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -36,86 +28,36 @@ public final class StateLint {
   private final StateTrace trace;
   private final StateTrace exactTrace;
   private final StateRules rules;
-  private final int edition;
-  private final Scheduling declaredScheduling;
-  private final boolean cooperative;
-  private final Set<Advisory> found = new LinkedHashSet<>();
+  private final Set<LintMessage> found = new LinkedHashSet<>();
 
-  /** When a finding is an error, both at compile time and at registration. */
-  public enum Enforcement {
-    /**
-     * The finding is a note in javac and a warning at registration, because released programs must
-     * still compile and start.
-     */
-    NEVER,
-    /** The finding is an error only if its rule was explicitly set to that severity. */
-    ON_REQUEST,
-    /** The finding has the severity of its rule. */
-    BY_DEFAULT
-  }
-
-  /** A finding. {@code owner} is a class name with slashes. */
-  public record Advisory(
-      Rule rule, Enforcement enforcement, String owner, int line, String message) {
-    /** Returns the severity under a policy. */
-    public Severity severity(LintPolicy policy) {
-      return switch (enforcement) {
-        case NEVER -> policy.warningsOnly().severity(rule);
-        case ON_REQUEST -> policy.atRegistration(rule, true);
-        case BY_DEFAULT -> policy.severity(rule);
-      };
-    }
-  }
-
-  private StateLint(
-      StateTrace trace, StateTrace exactTrace, Scheduling declaredScheduling, int edition) {
+  private StateLint(StateTrace trace, StateTrace exactTrace) {
     this.trace = trace;
     this.exactTrace = exactTrace;
-    this.declaredScheduling = declaredScheduling;
-    this.edition = edition;
     rules = new StateRules(trace);
-    cooperative =
-        EditionFeature.ALWAYS_COOPERATIVE.isIn(edition)
-            || declaredScheduling == Scheduling.COOPERATIVE
-            || declaredScheduling == Scheduling.AUTOMATIC && rules.threadsReason() == null;
   }
 
   /** Checks a workflow class. */
   public static StateLint of(
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
-    var annotation = Annotated.find(workflow, "DistributedWorkflow");
-    String automatic = Scheduling.AUTOMATIC.name();
-    String declaredScheduling =
-        annotation == null ? automatic : Annotated.constant(annotation, "scheduling", automatic);
     return new StateLint(
         StateTrace.ofClass(index, workflow, isApplication, false),
-        StateTrace.ofClass(index, workflow, isApplication, true),
-        Scheduling.valueOf(declaredScheduling),
-        ShapeReader.declaredEdition(workflow));
+        StateTrace.ofClass(index, workflow, isApplication, true));
   }
 
   /** Checks code of the plain API. */
   public static StateLint of(
-      ClassIndex index,
-      List<PlainCode> code,
-      Scheduling declaredScheduling,
-      int edition,
-      Predicate<String> isApplication) {
+      ClassIndex index, List<PlainCode> code, Predicate<String> isApplication) {
     return new StateLint(
         StateTrace.ofPlain(index, code, isApplication, false),
-        StateTrace.ofPlain(index, code, isApplication, true),
-        declaredScheduling,
-        edition);
+        StateTrace.ofPlain(index, code, isApplication, true));
   }
 
   /**
-   * Removes the findings about state that branches share, if the branches take turns. The bodies of
-   * side effects still run in parallel, so findings about objects that they use meanwhile remain.
+   * Removes the findings about state that branches share, because branches take turns. The bodies
+   * of side effects still run in parallel, so findings about objects that they use meanwhile
+   * remain.
    */
   public List<Finding> withoutSafeSharing(List<Finding> findings) {
-    if (!cooperative) {
-      return findings;
-    }
 
     Set<String> unsafe =
         rules
@@ -146,14 +88,11 @@ public final class StateLint {
 
   /** Adds findings that are never errors to the {@link #advisories}. */
   public void addNotes(List<Finding> notes) {
-    for (Finding each : withoutSafeSharing(notes)) {
-      found.add(
-          new Advisory(each.rule(), Enforcement.NEVER, each.owner(), each.line(), each.message()));
-    }
+    withoutSafeSharing(notes).forEach(each -> found.add(each.toMessage(false).uncertain()));
   }
 
   /** Returns the findings that are not suppressed. */
-  public List<Advisory> advisories() {
+  public List<LintMessage> advisories() {
     checkState();
     checkFirstStep();
     checkLostUpdates();
@@ -161,35 +100,25 @@ public final class StateLint {
     checkEffectWrites();
     checkSteps();
     checkConditions();
-    // The missing time limit is an error of its own.
-    if (!EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition)) {
-      checkEffectDefaults();
-    }
     checkInjection();
     checkUpdatesThatContinue();
     checkRepeatedMessages();
-    if (EditionFeature.STATE_LINT_ERRORS.isIn(edition)) {
-      checkQueries();
-      checkEarlyDrain();
-    }
-    if (cooperative) {
-      checkContinueAsNew();
-    } else {
-      checkThreads();
-    }
+    checkQueries();
+    checkEarlyDrain();
+    checkContinueAsNew();
     return List.copyOf(found);
   }
 
   private void checkState() {
     report(
-        Rule.REPLICATED,
+        Rule.SHARED_STATE,
         rules.unrecordedMutations().stream(),
         each -> each.what() + " changes replicated value " + each.target().name() + " in place",
         "only assignments are recorded, so search and describe miss the change, and queries must replay the run;"
             + " assign the changed value, or use ReplicatedList or ReplicatedMap"
             + " for tens of elements, and an ordinary field for more");
     report(
-        Rule.REPLICATED,
+        Rule.SHARED_STATE,
         rules.select(each -> each.kind() == Kind.THROW_AFTER_ASSIGNMENT),
         _ -> "an update throws after an assignment",
         "the caller gets a failure, but the assignment remains; check before assigning, or in a validator");
@@ -201,7 +130,7 @@ public final class StateLint {
                     && (each.assigns()
                         || each.changes() && trace.mutableFields.contains(each.target())));
     report(
-        Rule.REPLICATED,
+        Rule.SHARED_STATE,
         trace.events.stream()
             .filter(
                 each -> each.is(Kind.READ, Role.QUERY) && changedByBodies.contains(each.target())),
@@ -210,16 +139,9 @@ public final class StateLint {
   }
 
   private void checkEffectWrites() {
-    // Edition 1 already has a finding for the query.
-    Set<Target> reported =
-        rules.targets(
-            each ->
-                !EditionFeature.STATE_LINT_ERRORS.isIn(edition)
-                    && each.is(Kind.READ, Role.QUERY)
-                    && each.target().storage() == Storage.PLAIN_FIELD);
     exactTrace.effectWrites.forEach(
         (write, effect) -> {
-          if (!reported.contains(write.target())
+          if (!Suppressions.allows(trace.index, write.in(), Rule.REPLICATED)
               && !Suppressions.allows(trace.index, effect, Rule.REPLICATED)) {
             String changed =
                 write.target().storage() == Storage.LOCAL
@@ -227,7 +149,7 @@ public final class StateLint {
                     : "field " + write.target().name();
             add(
                 Rule.REPLICATED,
-                enforcedOr(Enforcement.NEVER),
+                true,
                 write.in(),
                 write.line(),
                 "side effect "
@@ -257,7 +179,7 @@ public final class StateLint {
         .forEach(each -> awaited.remove(each.target()));
     report(
         Rule.WAIT,
-        Enforcement.NEVER,
+        false,
         rules.select(
             each ->
                 each.context().isHandler()
@@ -310,7 +232,7 @@ public final class StateLint {
         for (BeanAnnotations.Injection each : BeanAnnotations.ignoredInjections(owner)) {
           add(
               Rule.IO,
-              noteOrError(!each.isAssigned()),
+              !each.isAssigned(),
               constructor,
               BeanAnnotations.line(constructor.method()),
               each.what(),
@@ -330,7 +252,7 @@ public final class StateLint {
               .anyMatch(each -> each.context().role() != Role.UPDATE);
       report(
           Rule.WAIT,
-          noteOrError(!isShared),
+          !isShared,
           Stream.of(call),
           each -> "an update calls " + each.what(),
           "that only fails the update; set a field, and continue as new in the entry method");
@@ -340,7 +262,6 @@ public final class StateLint {
   private void checkQueries() {
     report(
         Rule.IO,
-        Enforcement.BY_DEFAULT,
         trace.events.stream().filter(each -> each.is(Kind.EFFECT, Role.QUERY)),
         each -> "a query calls " + each.what(),
         "queries cannot run side effects; use an @Update");
@@ -352,7 +273,6 @@ public final class StateLint {
     // Only the first use of each collection is known to find it empty.
     report(
         Rule.WAIT,
-        Enforcement.BY_DEFAULT,
         rules
             .select(each -> each.context().role() == Role.MAIN)
             .takeWhile(each -> !each.yields())
@@ -367,82 +287,37 @@ public final class StateLint {
 
   private void checkSteps() {
     for (StepSites.InMethod steps : exactTrace.steps.methods()) {
-      reportViolations(
-          steps.method(),
-          enforcedOr(Enforcement.NEVER),
-          CatchRules.check(exactTrace, steps, edition));
-      reportViolations(
-          steps.method(), noteOrError(true), CatchRules.missedTimeouts(exactTrace, steps, edition));
-      reportViolations(
-          steps.method(), noteOrError(true), CatchRules.missedIoFailures(exactTrace, steps));
-      if (EditionFeature.REQUIRED_TIME_LIMITS.isIn(edition)) {
-        reportViolations(
-            steps.method(), Enforcement.BY_DEFAULT, UnlimitedEffects.in(steps.method()));
-      }
+      reportViolations(steps.method(), CatchRules.check(exactTrace, steps));
+      reportViolations(steps.method(), CatchRules.missedTimeouts(exactTrace, steps));
+      reportViolations(steps.method(), CatchRules.missedIoFailures(exactTrace, steps));
+      reportViolations(steps.method(), UnlimitedEffects.in(steps.method()));
     }
   }
 
-  private void reportViolations(
-      Declared in, Enforcement enforcement, List<CatchRules.Violation> violations) {
+  private void reportViolations(Declared in, List<CatchRules.Violation> violations) {
     violations.stream()
         .filter(each -> !Suppressions.allows(trace.index, in, each.rule()))
         .forEach(
             each ->
-                add(
-                    each.rule(),
-                    each.isCertain() ? enforcement : Enforcement.NEVER,
-                    in,
-                    each.line(),
-                    each.what(),
-                    each.advice()));
+                add(each.rule(), each.isCertain(), in, each.line(), each.what(), each.advice()));
   }
 
   private void checkConditions() {
     report(
         Rule.WAIT,
-        noteOrError(true),
         exactTrace.events.stream().filter(each -> each.kind() == Kind.CLOCK_IN_CONDITION),
         each -> "the condition of an await reads " + each.what(),
         "a condition is not evaluated again when time passes, so the wait may never end; use Workflow.sleepUntil(end), or Workflow.await(condition, end)");
   }
 
-  private void checkEffectDefaults() {
-    report(
-        Rule.IO,
-        Enforcement.NEVER,
-        exactTrace.events.stream().filter(each -> each.kind() == Kind.EFFECT_WITHOUT_DEFAULTS),
-        each -> "the workflow's @SideEffectDefaults do not apply to " + each.what(),
-        "it has one attempt and no timeout; add @SideEffectDefaults to the class that declares it");
-  }
-
-  /** Enforces a finding that older editions only note, provided that it is certain. */
-  private Enforcement noteOrError(boolean isCertain) {
-    return isCertain && EditionFeature.CERTAIN_FINDINGS_ARE_ERRORS.isIn(edition)
-        ? Enforcement.BY_DEFAULT
-        : Enforcement.NEVER;
-  }
-
-  /** Enforces a finding, except in edition 1. */
-  private Enforcement enforcedOr(Enforcement otherwise) {
-    return EditionFeature.STATE_LINT_ERRORS.isIn(edition) ? Enforcement.BY_DEFAULT : otherwise;
-  }
-
   private void checkFirstStep() {
-    if (!EditionFeature.EAGER_START_MESSAGES.isIn(edition)
-        && cooperative
-        && Initialization.of(trace, rules).handlesMessages()) {
-      return;
-    }
     report(
         Rule.WAIT,
-        enforcedOr(Enforcement.ON_REQUEST),
         rules.readsBeforeHandlers(),
         each -> each.target().name() + " is used before any handler has run",
         "only handlers change it, and even a signal or update sent with the start is not handled until the entry method's"
             + " first wait or side effect; first wait for the message with Workflow.await(() -> …),"
-            + (EditionFeature.EAGER_START_MESSAGES.isIn(edition)
-                ? " or with Workflow.await(Workflow::handlersFinished) if it is optional,"
-                : "")
+            + " or with Workflow.await(Workflow::handlersFinished) if it is optional,"
             + " or assign the initial value in the entry method");
   }
 
@@ -453,14 +328,13 @@ public final class StateLint {
                 each.changes()
                     && (each.target().storage() != Storage.LOCAL
                         || trace.objectsOfMainCode.contains(each.target()))
-                    && (each.context().isHandler() || cooperative && rules.isInBranch(each)));
+                    && (each.context().isHandler() || rules.isInBranch(each)));
     concurrentlyChanged.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
     concurrentlyChanged.remove(Target.UNNAMED);
     Set<Target> changedByHandlers =
         rules.targets(each -> each.changes() && each.context().isHandler());
     report(
         Rule.THREAD,
-        enforcedOr(Enforcement.ON_REQUEST),
         rules.select(
             each ->
                 each.kind() == Kind.ASSIGN_STALE
@@ -513,7 +387,7 @@ public final class StateLint {
             .map(each -> each.context().entry())
             .collect(Collectors.toSet());
     report(
-        Rule.THREAD,
+        Rule.SHARED_STATE,
         trace.events.stream()
             .filter(
                 each ->
@@ -531,73 +405,37 @@ public final class StateLint {
         rules.select(each -> each.context().isHandler()).anyMatch(each -> each.kind() == Kind.WAIT);
     if (handlersWait && !rules.any(Kind.HANDLERS_FINISHED)) {
       report(
-          Rule.WAIT,
+          Rule.SHARED_STATE,
           rules.select(each -> each.kind() == Kind.CONTINUE_AS_NEW),
           each -> each.what() + " while a handler may be waiting",
           "the handler is cancelled; first call Workflow.await(() -> Workflow.handlersFinished())");
     }
   }
 
-  private void checkThreads() {
-    String schedulingAdvice =
-        trace.workflow.isEmpty()
-            ? "call withScheduling(Scheduling.COOPERATIVE)"
-            : "declare @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)";
-    if (declaredScheduling == Scheduling.AUTOMATIC) {
-      report(
-          Rule.THREAD,
-          Enforcement.NEVER,
-          rules.threadDependences().limit(1),
-          StateRules::describeDependence,
-          "the type therefore keeps the THREADS scheduler, under which branches run in parallel and see variables as they"
-              + " were at the fork, and handlers cannot wait or call side effects. Under COOPERATIVE, branches and handlers"
-              + " take turns and see current values, and must not block or hold a lock while they wait; "
-              + schedulingAdvice
-              + ", or THREADS to keep the behavior. Edition 3 is always cooperative");
-    }
-    report(
-        Rule.THREAD,
-        rules.snapshotReads().filter(each -> each.context().inCondition()),
-        each -> "a branch awaits a change of variable " + each.target().name(),
-        "under the THREADS scheduler it sees the value at the fork forever; " + schedulingAdvice);
-    report(
-        Rule.WAIT,
-        rules.select(each -> each.context().isHandler() && each.yields()),
-        each -> "a handler calls " + each.what(),
-        "that throws under the THREADS scheduler; " + schedulingAdvice);
-    report(
-        Rule.THREAD,
-        rules.assignmentsInBranches(),
-        each -> "a branch assigns variable " + each.target().name(),
-        "that throws under the THREADS scheduler; " + schedulingAdvice);
-  }
-
   private void report(
       Rule rule, Stream<StateEvent> events, Function<StateEvent, String> what, String advice) {
-    report(rule, Enforcement.ON_REQUEST, events, what, advice);
+    report(rule, true, events, what, advice);
   }
 
   private void report(
       Rule rule,
-      Enforcement enforcement,
+      boolean isCertain,
       Stream<StateEvent> events,
       Function<StateEvent, String> what,
       String advice) {
     events
         .filter(each -> !Suppressions.allows(trace.index, each.in(), rule))
-        .forEach(each -> add(rule, enforcement, each.in(), each.line(), what.apply(each), advice));
+        .forEach(each -> add(rule, isCertain, each.in(), each.line(), what.apply(each), advice));
   }
 
   private void add(
-      Rule rule, Enforcement enforcement, Declared in, int line, String what, String advice) {
-    String message =
-        String.format(
-            Locale.ROOT,
-            "[%s] %s in %s: %s",
-            rule.id(),
-            what,
-            SourceNames.position(in, line),
-            trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
-    found.add(new Advisory(rule, enforcement, ClassIndex.name(in.owner()), line, message));
+      Rule rule, boolean isCertain, Declared in, int line, String what, String advice) {
+    String text =
+        what
+            + " in "
+            + SourceNames.position(in, line)
+            + ": "
+            + (trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
+    found.add(new LintMessage(rule, isCertain, ClassIndex.name(in.owner()), line, "", text));
   }
 }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,33 +24,41 @@ public final class Suppressions {
 
   private Suppressions() {}
 
-  /** Whether a finding is suppressed. */
-  enum Coverage {
-    NONE,
-    /** Suppressed only in release 0.1.0, which applied an annotation to all overloads. */
-    LEGACY_OVERLOAD,
-    FULL
+  /**
+   * Tells the user how to suppress errors.
+   *
+   * @param where what to annotate, such as "the workflow class"
+   */
+  public static String advice(Stream<Rule> rules, String where) {
+    List<String> ids = rules.distinct().sorted().map(each -> '"' + each.id() + '"').toList();
+    return "To keep this code, for example until its open runs have finished, put"
+        + " @AllowNondeterminism(reason = \"…\", rules = "
+        + (ids.size() == 1 ? ids.getFirst() : "{" + String.join(", ", ids) + "}")
+        + ") on "
+        + where
+        + " (docs/annotations.md#suppressing-findings)";
   }
 
-  static Coverage of(Visit visit, Rule rule) {
-    if (visit.allowed().contains(ALL) || visit.allowed().contains(rule.id())) {
-      return Coverage.FULL;
-    }
-    ClassModel owner = visit.in().owner();
-    if (allows(visit.around().method(), rule)
-        || withEnclosingClasses(owner, visit.scan().index()).stream()
-            .anyMatch(each -> allows(each, rule))) {
-      return Coverage.FULL;
-    }
-    String name = SourceNames.method(visit.in().method());
-    return owner.methods().stream()
-            .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
-        ? Coverage.LEGACY_OVERLOAD
-        : Coverage.NONE;
+  /** Like {@link #advice(Stream, String)}, for findings that name a place in the code. */
+  public static String advice(Stream<Rule> rules) {
+    return advice(rules, "the class that contains it");
+  }
+
+  /** Whether a rule is suppressed in the code that the scan is visiting. */
+  static boolean allows(Visit visit, Rule rule) {
+    return visit.allowed().contains(ALL)
+        || visit.allowed().contains(rule.id())
+        || allows(visit.around().method(), rule)
+        || allows(visit.scan().index(), visit.in().owner(), rule);
+  }
+
+  /** Whether a class or an enclosing class suppresses the rule. */
+  public static boolean allows(ClassIndex index, ClassModel type, Rule rule) {
+    return withEnclosingClasses(type, index).stream().anyMatch(each -> allows(each, rule));
   }
 
   /** Whether a class or method suppresses the rule. */
-  public static boolean allows(AttributedElement element, Rule rule) {
+  static boolean allows(AttributedElement element, Rule rule) {
     Annotation found = Annotated.find(element, "AllowNondeterminism");
     if (found == null) {
       return false;
@@ -59,11 +68,11 @@ public final class Suppressions {
   }
 
   /** Whether the method, an overload or an enclosing class suppresses the rule. */
-  static boolean allows(ClassIndex index, Declared in, Rule rule) {
+  public static boolean allows(ClassIndex index, Declared in, Rule rule) {
     String name = SourceNames.method(in.method());
     return in.owner().methods().stream()
             .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
-        || withEnclosingClasses(in.owner(), index).stream().anyMatch(each -> allows(each, rule));
+        || allows(index, in.owner(), rule);
   }
 
   /** Returns a class and its enclosing classes. */

@@ -36,7 +36,7 @@ final class UnlimitedEffects {
                     Rule.WAIT,
                     flow.line(at),
                     "a side effect has no time limit",
-                    "edition 3 requires one; add .withTimeout(Duration.ofSeconds(10)) or withHeartbeatTimeout"))
+                    "add .withTimeout(Duration.ofSeconds(10)) or withHeartbeatTimeout"))
         .toList();
   }
 
