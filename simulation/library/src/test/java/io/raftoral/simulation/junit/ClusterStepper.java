@@ -8,7 +8,6 @@ import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.BackupFile;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.nio.file.Path;
@@ -31,6 +30,10 @@ public final class ClusterStepper {
 
     public boolean isCommit() {
       return point.phase() == InjectionPoints.Phase.COMMITTED;
+    }
+
+    public boolean isWaiting() {
+      return point.phase() == InjectionPoints.Phase.WAITING;
     }
 
     public boolean isBeforeProposal() {
@@ -82,14 +85,6 @@ public final class ClusterStepper {
           return false;
         });
     return points.points().stream().map(Position::new).toList();
-  }
-
-  public void awaitNewestFormat() {
-    session.runFor(
-        Session.WAIT_TIMEOUT,
-        () ->
-            session.control().isIdle()
-                && cluster.engine(session.control().active()).views().format() == Format.NEWEST);
   }
 
   public void awaitExternalCalls() {

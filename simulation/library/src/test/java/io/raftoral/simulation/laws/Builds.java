@@ -20,7 +20,7 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /** A compiled program: the build that starts its runs, and the one that a deployment installs. */
-record Builds(Program program, int edition, Class<?> first, Class<?> next) {
+record Builds(Program program, Class<?> first, Class<?> next) {
   private static final String CLASS_PATH =
       Stream.of(Workflow.class, Ledger.class, Nullable.class)
           .map(type -> type.getProtectionDomain().getCodeSource().getLocation().toString())
@@ -28,20 +28,17 @@ record Builds(Program program, int edition, Class<?> first, Class<?> next) {
           .collect(Collectors.joining(File.pathSeparator));
 
   /** Compiles the programs together, because starting javac costs more than compiling a class. */
-  static List<Builds> compile(List<Program> programs, int edition, Path directory) {
+  static List<Builds> of(List<Program> programs, Path directory) {
     List<Class<?>> first =
         compile(
-            programs.stream().map(each -> ProgramSource.render(each, edition, null)).toList(),
-            directory);
+            programs.stream().map(each -> ProgramSource.render(each, null)).toList(), directory);
     List<Class<?>> next =
         compile(
-            programs.stream()
-                .map(each -> ProgramSource.render(each, edition, each.change()))
-                .toList(),
+            programs.stream().map(each -> ProgramSource.render(each, each.change())).toList(),
             directory);
     List<Builds> builds = new ArrayList<>();
     for (int i = 0; i < programs.size(); i++) {
-      builds.add(new Builds(programs.get(i), edition, first.get(i), next.get(i)));
+      builds.add(new Builds(programs.get(i), first.get(i), next.get(i)));
     }
     return builds;
   }

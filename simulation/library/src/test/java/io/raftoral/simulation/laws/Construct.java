@@ -54,8 +54,8 @@ public enum Construct {
       2,
       """
       try {
-      $0} catch (RuntimeException e#) {
-        if (!IS_STEP_FAILURE(e#)) throw e#;
+      $0} catch (Exception e#) {
+        if (!Workflow.isStepFailure(e#)) throw e#;
         caught(@, e#);
       $1}""",
       "body",
@@ -67,7 +67,7 @@ public enum Construct {
       Workflow.saga(saga# -> {
         saga#.compensateWith(() -> { try {
       $1  call(@ + "/1undo/refund", state());
-        } catch (RuntimeException e#) { caught(@ + "/1undo", e#); throw e#; } });
+        } catch (Exception e#) { caught(@ + "/1undo", e#); throw e#; } });
         note = "registered " + @;
       $0  return 0;
       });
@@ -88,7 +88,7 @@ public enum Construct {
       1, child("Workflow.id() + \":\" + @", "child#.cancel(\"by its parent\")"), "child"),
   UNAWAITED_CHILD(1, child("Workflow.id() + \":\" + @", ""), "child"),
 
-  // Mistakes, which later editions may refuse.
+  // Mistakes, which the lint may refuse.
   EFFECT_WRITES_FIELD(1, "writeField(@); readField(@ + \"/read\");"),
   EFFECT_WRITES_ARGUMENT(
       1, "Order order# = new Order(); writeOrder(@, order#); readOrder(@ + \"/read\", order#);"),
@@ -124,9 +124,7 @@ public enum Construct {
   }
 
   private static String call(String call) {
-    return "try { returned(@, "
-        + call
-        + "); } catch (RuntimeException e#) { threw(@, e#); throw e#; }";
+    return "try { returned(@, " + call + "); } catch (Exception e#) { threw(@, e#); throw e#; }";
   }
 
   private static String fork(String method) {

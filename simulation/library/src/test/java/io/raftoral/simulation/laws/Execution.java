@@ -20,12 +20,12 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One execution of a program on a fresh cluster, and everything that was observed in it. */
@@ -52,6 +52,10 @@ final class Execution {
     COLD_RESTART,
     SLEEP,
     DEPLOY,
+    /**
+     * Kills the owner, restarts it with the next build, and then deploys that to the other nodes.
+     */
+    KILL_AND_DEPLOY,
     /** Once the run has ended, calls stop failing, and it is restarted at the suggested point. */
     RESTART
   }
@@ -64,12 +68,7 @@ final class Execution {
   }
 
   /** A fact that the code recorded in its journal. */
-  record Note(String kind, String tag, String detail) {
-    /** Whether a statement that starts a child has made this note. */
-    boolean isOfChild() {
-      return tag.matches(".*/\\d+\\w*child\\w*");
-    }
-  }
+  record Note(String kind, String tag, String detail) {}
 
   /** A run of the main workflow or of a child. */
   record Run(
@@ -111,7 +110,12 @@ final class Execution {
   long restartedRun;
 
   long cancelledAtMs = Long.MAX_VALUE;
+  long killedAtMs = Long.MAX_VALUE;
+  int callsBeforeKill;
   String finalQuery = "";
+
+  /** Called in {@link Event#KILL_AND_DEPLOY}, while the owner is down. */
+  Runnable onKill = () -> {};
 
   /** What stopped the simulation: a divergence, a run that never ends, or a broken invariant. */
   @Nullable Throwable error;
@@ -142,9 +146,7 @@ final class Execution {
           worker -> worker.handle(Ledger.TASK, (tag, effect) -> ledger.call(effect, tag, "", 0)));
     }
     cluster = builder.open();
-    if (Reports.SUPPORTED) {
-      cluster.allowHandlerFailures(MAIN);
-    }
+    cluster.allowHandlerFailures(MAIN);
     stepper = new ClusterStepper(cluster);
     client = cluster.client();
     calls = ledger.startRecording(this::nowMs);
@@ -161,41 +163,18 @@ final class Execution {
                 Duration.ofMillis(Math.max(1, injection.position.wallMs() - nowMs())));
       }
     }
-    return run(
-        options,
-        () -> {
-          for (Injection injection : planned) {
-            if (injection.event != Event.TIMEOUT && injection.event != Event.RESTART) {
-              stepper.advanceTo(injection.position);
-            }
-            inject(injection.event);
-          }
-        });
-  }
-
-  /** Runs the program with an event at a time, which unlike a position suits every release. */
-  Execution run(Event event, Duration after) {
-    return run(
-        StartOptions.DEFAULT,
-        () -> {
-          // advance() continues to the next event, which may be the end of a call.
-          if (after.toSeconds() == 0) {
-            stepper.advanceSlowly(after);
-          } else {
-            cluster.advance(after);
-          }
-          inject(event);
-        });
-  }
-
-  private Execution run(StartOptions options, Runnable script) {
     try {
       if (program.start() == Program.Start.WITH_SIGNAL) {
         signalWithStart(options);
       } else {
         start(options);
       }
-      script.run();
+      for (Injection injection : planned) {
+        if (injection.event != Event.TIMEOUT && injection.event != Event.RESTART) {
+          stepper.advanceTo(injection.position);
+        }
+        inject(injection.event);
+      }
       positions =
           stepper.advanceUntil(
               () -> client.stream(RunFilter.ALL).allMatch(run -> run.status().ended()));
@@ -212,10 +191,6 @@ final class Execution {
       }
     }
     return this;
-  }
-
-  void backUp(Path file) {
-    stepper.backUp(file);
   }
 
   private void inject(Event event) {
@@ -252,8 +227,18 @@ final class Execution {
         }
         cluster.deploy(nextBuild);
       }
+      case KILL_AND_DEPLOY -> killAndDeploy();
       case RESTART -> restart();
     }
+  }
+
+  private void killAndDeploy() {
+    String owner = cluster.killOwner(MAIN);
+    killedAtMs = nowMs();
+    callsBeforeKill = calls.size();
+    onKill.run();
+    cluster.deployTo(
+        Stream.concat(Stream.of(owner), cluster.nodes().stream()).distinct().toList(), nextBuild);
   }
 
   private void restart() {

@@ -5,6 +5,7 @@ import io.raftoral.simulation.laws.Execution.Event;
 import io.raftoral.simulation.laws.Execution.Injection;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -13,7 +14,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -35,7 +35,7 @@ final class Explorer {
   private static final int MAX_EVENTS = 3;
 
   private static final List<Event> FIRST_EVENTS =
-      List.copyOf(EnumSet.complementOf(EnumSet.of(Event.RESTART)));
+      List.copyOf(EnumSet.complementOf(EnumSet.of(Event.KILL_AND_DEPLOY, Event.RESTART)));
 
   private static final List<Event> EVENTS_BEFORE_RESTART =
       List.of(Event.SIGNAL, Event.UPDATE, Event.CANCEL, Event.TIMEOUT, Event.CALL_FAILURE);
@@ -60,24 +60,31 @@ final class Explorer {
   int restarts;
 
   private final Builds builds;
+  private final OldRules rules;
   private final Program program;
   private final long seed;
   private final Random random;
 
   Explorer(Builds builds) {
+    this(builds, OldRules.NONE);
+  }
+
+  /** Explores stored runs, which violate some of the laws. */
+  Explorer(Builds builds, OldRules rules) {
     this.builds = builds;
+    this.rules = rules;
     program = builds.program();
     seed = program.toString().hashCode();
     random = new Random(seed);
   }
 
-  /** Weaves and lints both builds, and returns a source of fresh clusters by seed. */
-  static LongFunction<Execution> register(Builds builds) {
+  /** Weaves and lints both builds, and returns a source of identical fresh clusters. */
+  private Supplier<Execution> register() {
     Ledger ledger = new Ledger();
     Ledger.Service service = new Ledger.Service(ledger);
-    WorkflowType<?, ?> first = WorkflowType.of(builds.first(), ledger, service);
-    WorkflowType<?, ?> next = WorkflowType.of(builds.next(), ledger, service);
-    return seed -> new Execution(builds.program(), ledger, first, next, seed);
+    WorkflowType<?, ?> first = WorkflowType.of(builds.first(), ledger, service).withOldRules(rules);
+    WorkflowType<?, ?> next = WorkflowType.of(builds.next(), ledger, service).withOldRules(rules);
+    return () -> new Execution(program, ledger, first, next, seed);
   }
 
   /** Executes a percentage of the injections that the class comment describes. */
@@ -97,17 +104,10 @@ final class Explorer {
     return search(search -> search.injectEverywhere(search.baseline, sequence));
   }
 
-  /** Returns the violations of the rules that apply to the program's edition. */
-  List<Violation> failures() {
-    return violations.values().stream()
-        .filter(each -> each.rule.sinceEdition <= builds.edition())
-        .toList();
-  }
-
   private Explorer search(Consumer<Search> strategy) {
-    LongFunction<Execution> clusters;
+    Supplier<Execution> clusters;
     try {
-      clusters = register(builds);
+      clusters = register();
     } catch (ConfigurationException refused) {
       if (!program.has(Construct::isMistake)) {
         Rule rule = Rule.VALID_PROGRAM_IS_ACCEPTED;
@@ -115,7 +115,7 @@ final class Explorer {
       }
       return this;
     }
-    strategy.accept(new Search(() -> clusters.apply(seed)));
+    strategy.accept(new Search(clusters));
     return this;
   }
 

@@ -19,7 +19,7 @@ import java.util.stream.Gatherers;
  * @param percent the share of each program's injections to execute
  * @param progress lists the programs that have passed, which a repeated search skips
  */
-record LawSearch(int edition, int percent, Scenarios scenarios, Path classes, Path progress) {
+record LawSearch(int percent, Scenarios scenarios, Path classes, Path progress) {
   enum Scenarios {
     EVENTS,
     RESTARTS,
@@ -44,21 +44,20 @@ record LawSearch(int edition, int percent, Scenarios scenarios, Path classes, Pa
     long restarts = 0;
     for (List<Long> batch : remaining.stream().gather(Gatherers.windowFixed(BATCH_SIZE)).toList()) {
       List<Builds> builds =
-          Builds.compile(
+          Builds.of(
               batch.stream()
                   .map(scenarios == Scenarios.SAGA_RESTARTS ? Programs::withSagas : Programs::of)
                   .toList(),
-              edition,
               classes);
       for (int i = 0; i < batch.size(); i++) {
         String label = label(batch.get(i));
         Explorer explorer = explore(new Explorer(builds.get(i)), percent);
         restarts += explorer.restarts;
         executions += explorer.executions;
-        if (explorer.failures().isEmpty()) {
+        if (explorer.violations.isEmpty()) {
           Files.writeString(progress, label + "\n", CREATE, APPEND);
         }
-        for (Violation violation : explorer.failures()) {
+        for (Violation violation : explorer.violations.values()) {
           failures.add(
               label
                   + ": "
@@ -84,7 +83,7 @@ record LawSearch(int edition, int percent, Scenarios scenarios, Path classes, Pa
   }
 
   private String label(long seed) {
-    return "edition " + edition + ", " + scenarios + ", " + percent + "%, seed " + seed;
+    return scenarios + ", " + percent + "%, seed " + seed;
   }
 
   /**
@@ -95,7 +94,7 @@ record LawSearch(int edition, int percent, Scenarios scenarios, Path classes, Pa
     List<Program> candidates = program.shrink().toList();
     int remaining = budget;
     for (Builds candidate :
-        candidates.isEmpty() ? List.<Builds>of() : Builds.compile(candidates, edition, classes)) {
+        candidates.isEmpty() ? List.<Builds>of() : Builds.of(candidates, classes)) {
       if (remaining <= 0) {
         break;
       }
@@ -111,7 +110,6 @@ record LawSearch(int edition, int percent, Scenarios scenarios, Path classes, Pa
       }
     }
     return "%s | %s\n%s\n%s"
-        .formatted(
-            program, violation.events(), violation, ProgramSource.render(program, edition, null));
+        .formatted(program, violation.events(), violation, ProgramSource.render(program, null));
   }
 }

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -15,23 +16,27 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The long search. The simulator's README describes its {@code laws.*} system properties. */
 class LawSearchIT {
-  static Stream<Integer> editions() {
-    return Stream.of(System.getProperty("laws.editions", "3,2,1").split(",")).map(Integer::valueOf);
+  /** A search uses one core, so the seeds are divided among concurrent searches. */
+  private static final int SHARDS = 3;
+
+  static IntStream shards() {
+    return IntStream.range(0, SHARDS);
   }
 
-  @ParameterizedTest(name = "edition {0}")
-  @MethodSource("editions")
+  @ParameterizedTest(name = "shard {0}")
+  @MethodSource("shards")
   @Execution(ExecutionMode.CONCURRENT)
   @Timeout(value = 6, unit = TimeUnit.HOURS)
-  void generatedProgramsKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
+  void generatedProgramsKeepTheLaws(int shard, @TempDir Path directory) throws IOException {
     Path progress = Path.of(System.getProperty("laws.progress", directory + "/passed.txt"));
     LawSearch search =
         new LawSearch(
-            edition,
             Integer.getInteger("laws.percent", 100),
             LawSearch.Scenarios.valueOf(System.getProperty("laws.scenarios", "ALL")),
             directory,
             progress);
-    assertThat(search.run(Programs.seeds("1..25"))).isEmpty();
+    List<Long> seeds =
+        Programs.seeds("1..25").stream().filter(seed -> seed % SHARDS == shard).toList();
+    assertThat(search.run(seeds)).isEmpty();
   }
 }

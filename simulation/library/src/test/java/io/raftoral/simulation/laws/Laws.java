@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +55,7 @@ final class Laws {
     if (execution.error != null) {
       String error = execution.error.toString();
       boolean blocked =
-          (isIncompatiblyDeployed() || isServiceCallRecordedLater())
+          isIncompatiblyDeployed()
               && (error.contains("different code than is deployed")
                   || error.contains("is not deterministic"));
       require(blocked, unlessEffectsWrite(Rule.RUN_ENDS_WITHOUT_DIVERGING), error);
@@ -207,8 +206,7 @@ final class Laws {
     for (int i = 0; i + 1 < chain.size(); i++) {
       Run run = chain.get(i);
       String input = chain.get(i + 1).description().input();
-      // .ci/previous-release also checks programs from that release's generator, without a balance.
-      if (run.status() != RunStatus.CONTINUED_AS_NEW || input.equals("\"run1\"")) {
+      if (run.status() != RunStatus.CONTINUED_AS_NEW) {
         continue;
       }
       List<String> balance = List.of(input.replace("\"", "").split("\\+"));
@@ -304,16 +302,7 @@ final class Laws {
         boolean finished =
             calls(run).anyMatch((undo + "/refund")::equals) && !run.noted("caught", undo);
         finished |= failedByItself(run, undo);
-        if (saga.startsWith("run")
-            && run.notes("continuing").stream().anyMatch(note -> !note.tag().startsWith("run"))) {
-          require(finished, Rule.INTERRUPTED_SAGA_IS_REFUNDED, saga);
-          require(
-              finished || run.reports().count("compensation-incomplete") > 0,
-              Rule.INTERRUPTED_SAGA_IS_REFUNDED_OR_REPORTED,
-              saga);
-        } else {
-          require(finished, Rule.COMPENSATION_FINISHES, saga);
-        }
+        require(finished, Rule.COMPENSATION_FINISHES, saga);
       }
     }
   }
@@ -336,47 +325,8 @@ final class Laws {
                       isWithin(note.tag(), loser)
                           && !isCleanup(note.tag().substring(loser.length())))) {
         require(false, Rule.LOSING_SAGA_IS_REFUNDED, note);
-        require(
-            run.reports().count("outcome-unknown") > 0 || needsNoWarning(run, note.tag()),
-            Rule.LOSING_SAGA_IS_REFUNDED_OR_REPORTED,
-            note);
       }
     }
-  }
-
-  /** Whether a saga has kept no work, or has left it to an enclosing saga that did not succeed. */
-  private static boolean needsNoWarning(Run run, String saga) {
-    if (successes(run).noneMatch(tag -> isWithin(tag, saga))
-        && run.notes("starting").stream().noneMatch(note -> isWithin(note.tag(), saga))) {
-      return true;
-    }
-    String unit = saga;
-    for (Note registered : run.notes("registered").reversed()) {
-      String outer = registered.tag();
-      if (isWithin(unit, outer + "/0body")) {
-        if (run.status() == RunStatus.TERMINATED && !hasFinished(run, outer)
-            || hasUndone(run, outer, unit)) {
-          return true;
-        }
-        unit = outer;
-      }
-    }
-    return false;
-  }
-
-  /** A generated saga has one compensation, which covers its first step, child or inner saga. */
-  private static boolean hasUndone(Run run, String outer, String inner) {
-    String body = outer + "/0body/";
-    String statement = body + inner.substring(body.length()).replaceFirst("/.*", "");
-    return successes(run).anyMatch((outer + "/1undo/refund")::equals)
-        && run.notes("started").stream()
-            .map(Note::tag)
-            .filter(tag -> tag.startsWith(body) && tag.indexOf('/', body.length()) < 0)
-            .noneMatch(tag -> tag.compareTo(statement) < 0)
-        && successes(run)
-            .filter(tag -> tag.startsWith(body))
-            .filter(tag -> isWithin(tag, statement) || tag.compareTo(statement) < 0)
-            .allMatch(tag -> isWithin(tag, inner));
   }
 
   // Law 3
@@ -388,14 +338,12 @@ final class Laws {
       if (note.detail().equals(Failures.CANCELLED)) {
         checkCancelledCode(run, note);
       } else if (!isOwnFailure(run, note)) {
-        // Edition 1 also throws a handler's failed step at a guarded wait for a child (decision
-        // 0095).
-        boolean mayInterrupt =
-            note.kind().equals("caught") || note.isOfChild() || note.detail().endsWith("throw");
-        boolean interrupted = mayInterrupt && isHandlerFailure(run, note.detail());
+
         require(
             false,
-            interrupted ? Rule.HANDLER_FAILURE_STAYS_IN_HANDLER : Rule.CALL_HAS_ITS_OWN_OUTCOME,
+            isHandlerFailure(run, note.detail())
+                ? Rule.HANDLER_FAILURE_STAYS_IN_HANDLER
+                : Rule.CALL_HAS_ITS_OWN_OUTCOME,
             note);
       }
     }
@@ -530,15 +478,12 @@ final class Laws {
   // Law 5
 
   private void checkChildStarts() {
-    boolean reported =
-        execution.runs.stream()
-            .anyMatch(run -> run.reports().count(RunWarning.CHILD_NOT_STARTED) > 0);
+
     for (String id : notes("started").map(Note::detail).distinct().toList()) {
       long starts = notes("started").filter(note -> note.detail().equals(id)).count();
       long runs = execution.runs.stream().filter(run -> run.id().equals(id)).count();
       String detail = starts + " starts of " + id + " created " + runs + " runs";
       require(starts - lostRaces(id) <= runs, Rule.CHILD_STARTS_OR_THROWS, detail);
-      require(starts <= runs || reported, Rule.CHILD_STARTS_OR_IS_REPORTED, detail);
     }
   }
 
@@ -576,18 +521,15 @@ final class Laws {
   private void checkRepeatedCalls() {
     Map<String, Call> byTag = new HashMap<>();
     Map<String, Call> byKey = new HashMap<>();
-    Set<String> plainCalls = new HashSet<>();
+
     Rule keyRule = Rule.CALL_KEEPS_ITS_KEY_AND_ARGUMENTS;
     for (Call call : execution.calls) {
       if (call.run() == 0) {
         require(false, Rule.SERVICE_CALL_IS_A_SIDE_EFFECT, call.tag());
-        plainCalls.add(call.tag());
+
         continue;
       }
-      if (plainCalls.contains(call.tag())) {
-        // A deployment has made a past call a step, although the warning asks for a new version.
-        keyRule = Rule.SERVICE_CALL_IS_A_SIDE_EFFECT;
-      }
+
       Call sameTag = byTag.putIfAbsent(call.run() + " " + call.tag(), call);
       if (sameTag != null) {
         require(!call.tag().endsWith("at_most_once"), Rule.AT_MOST_ONCE_CALL_IS_NOT_REPEATED, call);
@@ -640,13 +582,6 @@ final class Laws {
     return program.has(Construct.EFFECT_WRITES_FIELD, Construct.EFFECT_WRITES_ARGUMENT)
         ? Rule.EFFECT_WRITES_ARE_NOT_LOST
         : rule;
-  }
-
-  /** Edition 1 did not record a service's call, so the next edition needs a new version. */
-  private boolean isServiceCallRecordedLater() {
-    return violations.containsKey(Rule.SERVICE_CALL_IS_A_SIDE_EFFECT)
-        && program.change() == Program.Change.EDITION
-        && execution.events.contains(Event.DEPLOY);
   }
 
   private boolean isIncompatiblyDeployed() {

@@ -3,14 +3,15 @@ package io.raftoral.simulation.laws;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.laws.Execution.Event;
+import io.raftoral.simulation.laws.ProgramSource.Dialect;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LawsTest {
   private static final Path COUNTEREXAMPLES =
@@ -45,59 +46,66 @@ class LawsTest {
           "fencingToken",
           "attempt");
 
-  @ParameterizedTest(name = "edition {0}")
-  @ValueSource(ints = {1, 2, 3})
-  void sampledProgramsKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
-    List<Long> seeds =
-        LongStream.range(100L * edition, 100L * edition + (edition == 3 ? 10 : 4)).boxed().toList();
-    assertThat(
-            new LawSearch(
-                    edition,
-                    20,
-                    LawSearch.Scenarios.ALL,
-                    directory,
-                    directory.resolve("passed.txt"))
-                .run(seeds))
-        .isEmpty();
-  }
-
-  @ParameterizedTest(name = "edition {0}")
-  @ValueSource(ints = {1, 2, 3})
-  void savedCounterexamplesKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
-    List<String[]> lines =
-        Files.readAllLines(COUNTEREXAMPLES).stream()
-            .filter(line -> !line.startsWith("#"))
-            .map(line -> line.split("\\|", 2))
-            .toList();
-    List<Builds> builds =
-        Builds.compile(
-            lines.stream().map(line -> Program.parse(line[0])).toList(), edition, directory);
-    List<String> failures = new ArrayList<>();
-    Set<Rule> violated = EnumSet.noneOf(Rule.class);
-    for (int i = 0; i < lines.size(); i++) {
-      String[] line = lines.get(i);
-      List<Event> events =
+  /** A program, and the events to inject at every position. */
+  private record Case(Program program, List<Event> events) {
+    static Case parse(String line) {
+      String[] parts = line.split("\\|", 2);
+      return new Case(
+          Program.parse(parts[0]),
           Pattern.compile("\\w+")
-              .matcher(line[1])
+              .matcher(parts[1])
               .results()
               .map(word -> Event.valueOf(word.group()))
-              .toList();
-      Explorer explorer = new Explorer(builds.get(i)).explore(events);
-      explorer.failures().forEach(violation -> failures.add(line[0] + "\n" + violation));
-      violated.addAll(explorer.violations.keySet());
+              .toList());
+    }
+  }
+
+  @Test
+  void sampledProgramsKeepTheLaws(@TempDir Path directory) throws IOException {
+    LawSearch search =
+        new LawSearch(20, LawSearch.Scenarios.ALL, directory, directory.resolve("passed.txt"));
+    assertThat(search.run(LongStream.range(300, 318).boxed().toList())).isEmpty();
+  }
+
+  @Test
+  void savedCounterexamplesKeepTheLaws(@TempDir Path directory) throws IOException {
+    List<Case> cases =
+        Files.readAllLines(COUNTEREXAMPLES).stream()
+            .filter(line -> !line.startsWith("#"))
+            .map(Case::parse)
+            .toList();
+    List<Builds> builds = Builds.of(cases.stream().map(Case::program).toList(), directory);
+    List<String> failures = new ArrayList<>();
+    for (int i = 0; i < cases.size(); i++) {
+      Case each = cases.get(i);
+      Explorer explorer = new Explorer(builds.get(i)).explore(each.events);
+      explorer.violations.values().forEach(violation -> failures.add(each + "\n" + violation));
     }
     assertThat(failures).isEmpty();
-    if (edition == 1) {
-      assertThat(violated)
-          .as("edition 1 keeps its behaviour, and the checks detect it")
-          .contains(
-              Rule.HANDLER_FAILURE_STAYS_IN_HANDLER,
-              Rule.CANCELLED_CODE_STAYS_CANCELLED,
-              Rule.CANCELLED_BRANCH_STOPS_ITS_CHILD,
-              Rule.CHILD_STARTS_OR_THROWS,
-              Rule.SERVICE_CALL_IS_A_SIDE_EFFECT,
-              Rule.EFFECT_WRITES_ARE_NOT_LOST);
-    }
+  }
+
+  /** Shows that the checks can fail. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ':',
+      textBlock =
+          """
+          HANDLER_FAILURE_STAYS_IN_HANDLER: {SLEEP} {THROW} | [SIGNAL]
+          CANCELLED_CODE_STAYS_CANCELLED: {LOOP{CATCH_ALL{CALL}{}}} {} | [CANCEL]
+          CANCELLED_BRANCH_STOPS_ITS_CHILD: {RACE{CHILD{CALL FLAKY}}{CALL} CALL SLEEP} {} | []
+          CHILD_STARTS_OR_THROWS: {LOOP{CHILD_WITH_FIXED_ID{}} CONTINUE} {} | []
+          SERVICE_CALL_IS_A_SIDE_EFFECT: {SERVICE} {} | []
+          EFFECT_WRITES_ARE_NOT_LOST: {EFFECT_WRITES_FIELD} {} | [FAILOVER]
+          """)
+  void theChecksDetectTheKnownFaultsOfStoredEdition1Runs(
+      Rule rule, String line, @TempDir Path directory) {
+    Case known = Case.parse("ONE_NODE PLAIN REBUILD RETURN " + line);
+    String source = ProgramSource.render(known.program, new Dialect(false, false, true), null);
+    Class<?> compiled = Builds.compile(List.of(source), directory).getFirst();
+    Explorer explorer =
+        new Explorer(new Builds(known.program, compiled, compiled), OldRules.EDITION_1);
+
+    assertThat(explorer.explore(known.events).violations).containsKey(rule);
   }
 
   @Test
@@ -107,7 +115,7 @@ class LawsTest {
             .map(each -> each + "{}".repeat(each.roles.size()))
             .collect(Collectors.joining(" "));
     Program program = Program.parse("ONE_NODE PLAIN MARKER AWAIT_HANDLERS {" + all + "} {}");
-    String source = ProgramSource.render(program, 2, program.change());
+    String source = ProgramSource.render(program, program.change());
 
     assertThat(
             Stream.of(Workflow.class.getMethods())

@@ -20,10 +20,21 @@ public final class Ledger {
           .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
   /** Long enough for several requests to commit while a call is in flight. */
-  private static final long CALL_NANOS = 10_000_000;
+  static final long CALL_MS = 10;
 
-  /** One execution. Its run is 0 if it happened outside a side effect. */
-  record Call(long run, String tag, String argument, String key, int attempt, long startMs) {}
+  /**
+   * One execution. Its run is 0 if it happened outside a side effect.
+   *
+   * @param key the operation key
+   */
+  record Call(
+      long run,
+      String tag,
+      String argument,
+      String key,
+      String idempotencyKey,
+      int attempt,
+      long startMs) {}
 
   /** A mutable argument. */
   public static final class Order {
@@ -69,7 +80,7 @@ public final class Ledger {
   /** Returns the tag, or throws it in the first {@code failures} attempts. */
   public String call(String tag, String argument, int failures) {
     if (!Workflow.isEffect()) {
-      calls.add(new Call(0, tag, argument, "", 1, clockMs.getAsLong()));
+      calls.add(new Call(0, tag, argument, "", "", 1, clockMs.getAsLong()));
       return tag;
     }
     return call(Workflow.effect(), tag, argument, failures);
@@ -79,11 +90,19 @@ public final class Ledger {
     String key = effect.operationKey();
     String[] parts = key.split("/", -1);
     long run = Long.parseLong(parts[parts.length - 2]);
-    calls.add(new Call(run, tag, argument, key, effect.attempt(), clockMs.getAsLong()));
+    calls.add(
+        new Call(
+            run,
+            tag,
+            argument,
+            key,
+            effect.idempotencyKey(),
+            effect.attempt(),
+            clockMs.getAsLong()));
     SimRuntime runtime = SimRuntime.ofEffect();
     try {
       if (runtime != null) {
-        runtime.sleep(CALL_NANOS);
+        runtime.sleep(CALL_MS * 1_000_000);
       }
     } catch (InterruptedException interrupted) {
       throw new IllegalStateException("interrupted " + tag, interrupted);

@@ -25,7 +25,6 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
-import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -65,9 +64,6 @@ final class OutageExecution {
   /** The calls that were made before the operator failed a step of their name. */
   final Set<Bank.Call> givenUp = new HashSet<>();
 
-  /** When all nodes had the current release. */
-  long upgradedMs;
-
   private final VirtualCluster cluster;
   private final SimulatedCluster.Builder builder;
   private ClusterStepper stepper;
@@ -76,7 +72,6 @@ final class OutageExecution {
   private final Deque<TimedEvent> events;
   private final List<String> log = new ArrayList<>();
   private final Set<String> decidedWaits = new HashSet<>();
-  private boolean mixedReleases;
 
   OutageExecution(
       PaymentProgram program, WorkflowType<?, ?> type, Bank bank, OutageScenario scenario) {
@@ -94,8 +89,10 @@ final class OutageExecution {
       builder.worker(
           worker -> worker.handle(Bank.CHARGE, bank::charge).handle(Bank.REFUND, bank::refund));
     }
-    mixedReleases = scenario.has(Circumstance.MIXED_RELEASES);
-    ClusterStepper.configure(builder, this::configure);
+    if (scenario.has(Circumstance.EAGER_SLEEP)) {
+      ClusterStepper.configure(
+          builder, config -> config.withSleep(new EngineConfig.Sleep(0, 5_000)));
+    }
     cluster = builder.open();
     cluster.allowHandlerFailures(MAIN);
     stepper = new ClusterStepper(cluster);
@@ -106,15 +103,6 @@ final class OutageExecution {
     }
     startMs = cluster.now().toEpochMilli();
     bank.reset(scenario.incidents(), this::nowMs);
-  }
-
-  private EngineConfig configure(EngineConfig config) {
-    return config
-        .withFormat(mixedReleases && config.node().equals("n1") ? Format.SIXTH : Format.NEWEST)
-        .withSleep(
-            scenario.has(Circumstance.EAGER_SLEEP)
-                ? new EngineConfig.Sleep(0, 5_000)
-                : config.sleep());
   }
 
   /** Checks the laws whenever all runs have ended: at first, and after each recovery. */
@@ -151,13 +139,7 @@ final class OutageExecution {
     }
     cluster.advance(Duration.ofMillis(Math.max(600_000, visitMs - nowMs())));
     stepper.awaitExternalCalls();
-    if (mixedReleases) {
-      log("upgrade");
-      mixedReleases = false;
-      cluster.deployTo(List.of("n1"));
-      stepper.awaitNewestFormat();
-      upgradedMs = nowMs();
-    }
+
     if (number == 3 && program.has(PaymentProgram.Kind.PAY_WITH_QUEUED_REFUND)) {
       client.queues().resume("bank");
     }

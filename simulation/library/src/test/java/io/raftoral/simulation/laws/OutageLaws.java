@@ -76,10 +76,9 @@ final class OutageLaws {
             .filter(other -> other.sentMs >= runStartMs && other.sentMs <= call.sentMs)
             .toList();
     Call first = sameKey.getFirst();
-    // Format 6 does not record a rejection as such, and an event may prevent recording it at all.
+    // An event may prevent the run from recording the rejection.
     require(
         first.result != Bank.Result.DECLINED
-            || first.sentMs < execution.upgradedMs
             || !execution.scenario.events().isEmpty()
             || first.callerDied
             || first.effect.attempt() > 1
@@ -97,9 +96,7 @@ final class OutageLaws {
             ? PaymentSource.CHARGE_ATTEMPTS
             : PaymentSource.REFUND_ATTEMPTS;
     for (Call last : attempts) {
-      if (last.effect.attempt() % round == 0
-          && last.effect.attempt() < call.effect.attempt()
-          && last.sentMs >= execution.upgradedMs) {
+      if (last.effect.attempt() % round == 0 && last.effect.attempt() < call.effect.attempt()) {
         require(
             execution.retriesMs.stream().anyMatch(ms -> ms >= last.sentMs && ms <= call.sentMs),
             OutageRule.STEP_WAITS_FOR_THE_OPERATOR,

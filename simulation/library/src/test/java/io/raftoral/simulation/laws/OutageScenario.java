@@ -23,8 +23,7 @@ record OutageScenario(
   enum Circumstance {
     /** A waiting run releases its threads at once. */
     EAGER_SLEEP,
-    /** One node announces format 6, until the operator first visits. */
-    MIXED_RELEASES,
+
     /** The operator visits once a day instead of hourly, so keys expire. */
     SLOW_OPERATOR,
     FAILOVER_AFTER_DECISION,

@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 record PaymentProgram(Form form, List<Step> main) {
   /** The options of the side effects. */
   enum Form {
-    /** Only timeouts and retries, as in release 0.6.0. */
+    /** Only timeouts and retries: a cancellation interrupts a charge. */
     PLAIN,
-    /** Also {@code finishOnCancel}. */
+    /** A charge finishes after a cancellation. */
     FINISHING,
     /** Also {@code thenWait}. */
     WAITING

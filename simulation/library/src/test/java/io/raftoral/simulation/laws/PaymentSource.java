@@ -22,7 +22,7 @@ final class PaymentSource {
       import java.util.List;
       import java.util.concurrent.Callable;
 
-      @DistributedWorkflow(name = "generated", edition = 2)
+      @DistributedWorkflow(name = "generated")
       public class Generated {
       private final Bank bank;
       @Replicated private String note = "";
@@ -100,7 +100,7 @@ final class PaymentSource {
                 + CHARGE_ATTEMPTS
                 + ", backoff = \"10s\", maxBackoff = \"20m\", notOn = Declined.class")
         .replace("$REFUND_RETRY", "attempts = " + REFUND_ATTEMPTS + ", backoff = \"45m\"")
-        .replace("$FINISH", finishes ? ", finishOnCancel = true" : "")
+        .replace("$FINISH", finishes ? "" : ", finishOnCancel = false")
         .replace("$WAIT", waits ? ", thenWait = true" : "")
         .replace("$TASK_FINISH", finishes ? ".withFinishOnCancel()" : "")
         .replace(

@@ -43,8 +43,8 @@ public record Program(
   public enum Change {
     /** Adds a handler, and steps that {@code changed} guards. */
     MARKER,
-    /** Declares the next edition, if there is one. */
-    EDITION,
+    /** Only compiles the same source again. */
+    REBUILD,
     /** Appends an unguarded step to the handler and the entry method, which is incompatible. */
     UNGUARDED
   }

@@ -9,8 +9,26 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Renders a program as an annotated class. Edition 1 uses only the API of release 0.5.0. */
+/** Renders a program as an annotated class. */
 final class ProgramSource {
+  /**
+   * The habits of a program's author. Programs for older releases lack some of today's, and
+   * suppress the lint's findings about that.
+   *
+   * @param shieldsCleanup whether {@code finally} blocks are shielded
+   * @param statesRetry whether steps with a single attempt say so
+   * @param recordsNotes whether notes are replicated. Without them, consecutive steps are adjacent
+   *     in the journal
+   */
+  record Dialect(boolean shieldsCleanup, boolean statesRetry, boolean recordsNotes) {
+    static final Dialect CURRENT = new Dialect(true, true, true);
+  }
+
+  private static final String SUPPRESSION =
+      """
+      @AllowNondeterminism(reason = "has open runs", rules = {"wait", "io", "replicated"}, callees = true)
+      """;
+
   private static final String CLASS =
       """
       import io.raftoral.simulation.laws.Failures;
@@ -23,12 +41,13 @@ final class ProgramSource {
       import java.util.*;
       import java.util.concurrent.Callable;
 
-      @DistributedWorkflow(name = "generated"$OPTIONS)$DEFAULTS
-      public class Generated {
+      @DistributedWorkflow(name = "generated")
+      @SideEffectDefaults(timeout = "1m")
+      $SUPPRESSIONpublic class Generated {
       private final Ledger ledger;
       private final Ledger.Service service;
       private final ArrayDeque<String> work = new ArrayDeque<>();
-      @Replicated private String note = "";
+      $NOTESprivate String note = "";
       @Replicated private int replicated;
       @Replicated private boolean stop;
       private int plain;
@@ -55,10 +74,10 @@ final class ProgramSource {
         plainStop = true;
         note = "handling " + root;
         try {
-      $HANDLER$IN_HANDLER  } catch (RuntimeException e) { caught(root, e); throw e; }
+      $HANDLER$GUARDED  } catch (Exception e) { caught(root, e); throw e; }
         deposits += "+" + root;
         note = "handled " + root;
-      $AFTER_HANDLER}
+      $UNGUARDED}
 
       @Signal public void message(String id) { handle(id); }
       @Update(validator = "validate") public String update(String id) { handle(id); return id; }
@@ -73,7 +92,7 @@ final class ProgramSource {
       private void threw(String tag, Exception e) { note = "threw " + tag + " " + Failures.origin(e); }
       private void caught(String tag, Exception e) {
         note = "caught " + tag + " " + Failures.origin(e);
-        if (IS_STEP_FAILURE(e) != Failures.isStepFailure(e)) note = "wrong " + tag + " isStepFailure";
+        if (Workflow.isStepFailure(e) != Failures.isStepFailure(e)) note = "wrong " + tag + " isStepFailure";
       }
       """;
 
@@ -108,12 +127,15 @@ final class ProgramSource {
   private ProgramSource() {}
 
   /** Returns the class without a package declaration. The first build has no {@code change}. */
-  static String render(Program program, int edition, @Nullable Change change) {
-    int declared = change == Change.EDITION ? Math.min(edition + 1, 3) : edition;
-    return new ProgramSource().renderClass(program, declared, change);
+  static String render(Program program, @Nullable Change change) {
+    return render(program, Dialect.CURRENT, change);
   }
 
-  private String renderClass(Program program, int edition, @Nullable Change change) {
+  static String render(Program program, Dialect dialect, @Nullable Change change) {
+    return new ProgramSource().renderClass(program, dialect, change);
+  }
+
+  private String renderClass(Program program, Dialect dialect, @Nullable Change change) {
     String main = block(program.main(), "root + \"");
     String handler = block(program.handler(), "root + \"");
     if (program.ending() == Program.Ending.DRAIN) {
@@ -123,19 +145,15 @@ final class ProgramSource {
     if (change == Change.MARKER) {
       members.append("@Signal public void rename(String name) { input = name; }\n");
     }
-    // Edition 2 refuses code that returns state which only handlers assign without waiting.
+    // The lint refuses code that returns state which only handlers assign without waiting.
     String initialize =
         (handler.contains("plain") ? "  plain++;\n" : "")
             + (handler.contains("replicated") ? "  replicated++;\n" : "");
-    String options = edition >= 2 ? ", edition = " + edition : scheduling(program);
-    // A handler cannot take steps under THREADS.
-    boolean threads = options.contains("THREADS");
+
     String source =
         (CLASS + members)
-            .replace("$IN_HANDLER", threads ? "" : "$GUARDED")
-            .replace("$AFTER_HANDLER", threads ? "" : "$UNGUARDED")
-            .replace("$OPTIONS", options)
-            .replace("$DEFAULTS", edition >= 3 ? " @SideEffectDefaults(timeout = \"1m\")" : "")
+            .replace("$SUPPRESSION", dialect.equals(Dialect.CURRENT) ? "" : SUPPRESSION)
+            .replace("$NOTES", dialect.recordsNotes ? "@Replicated " : "")
             .replace("$INITIALIZE", initialize)
             .replace("$DISPATCH", dispatch)
             .replace("$MAIN", main)
@@ -144,13 +162,8 @@ final class ProgramSource {
             .replace(
                 "$UNGUARDED",
                 change == Change.UNGUARDED ? "  added(root + \"/added\", \"\");\n" : "")
-            .replace("IS_STEP_FAILURE", (edition >= 2 ? "Workflow" : "Failures") + ".isStepFailure")
-            .replace("BEGIN_SHIELD", edition >= 2 ? "Workflow.shielded(() -> {" : "")
-            .replace("END_SHIELD", edition >= 2 ? "return 0; });" : "");
-    if (edition >= 3) {
-      // Its steps have timeouts, which the lint requires these blocks to catch.
-      source = source.replace("catch (RuntimeException ", "catch (Exception ");
-    }
+            .replace("BEGIN_SHIELD", dialect.shieldsCleanup ? "Workflow.shielded(() -> {" : "")
+            .replace("END_SHIELD", dialect.shieldsCleanup ? "return 0; });" : "");
     for (int i = 0; source.contains("$GUARDED"); i++) {
       String step = "  if (Workflow.changed(\"c#\")) added(root + \"/added#\", \"\");\n";
       source =
@@ -163,20 +176,10 @@ final class ProgramSource {
         result.append(
             effect
                 .getValue()
-                .replace("$NO_RETRY", edition >= 3 ? "retry = @Retry(attempts = 1)" : ""));
+                .replace("$NO_RETRY", dialect.statesRetry ? "retry = @Retry(attempts = 1)" : ""));
       }
     }
     return result + "}\n";
-  }
-
-  /** Half of the programs that the older scheduler can run declare it. */
-  private static String scheduling(Program program) {
-    if (program.has(Construct::forks)) {
-      return ", scheduling = Scheduling.COOPERATIVE";
-    }
-    return program.handler().isEmpty() && program.main().size() % 2 == 0
-        ? ", scheduling = Scheduling.THREADS"
-        : "";
   }
 
   private static String ending(Program.Ending ending, boolean handlerWaits) {

@@ -55,7 +55,7 @@ public final class Programs {
   }
 
   /** Returns a program in which most statements are in sagas or cleanup, or continue as new. */
-  private static Program withEndings(long seed) {
+  static Program withEndings(long seed) {
     Set<Construct> grammar =
         EnumSet.of(
             Construct.CALL,

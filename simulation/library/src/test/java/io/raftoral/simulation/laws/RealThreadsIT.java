@@ -56,7 +56,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -78,19 +77,16 @@ class RealThreadsIT {
   /** The context of every replica. A timer, thread or waiter that outlives its run retains it. */
   private final Queue<WeakReference<WorkflowContext>> contexts = new ConcurrentLinkedQueue<>();
 
-  static Stream<Arguments> batches() {
-    return Programs.seeds("1..50").stream()
-        .gather(Gatherers.windowFixed(PROGRAMS_PER_CLUSTER))
-        .flatMap(seeds -> Stream.of(Arguments.of(seeds, 2), Arguments.of(seeds, 3)));
+  static Stream<List<Long>> batches() {
+    return Programs.seeds("1..50").stream().gather(Gatherers.windowFixed(PROGRAMS_PER_CLUSTER));
   }
 
-  @ParameterizedTest(name = "batch {index}, edition {1}")
+  @ParameterizedTest(name = "batch {index}")
   @MethodSource("batches")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void everyRunEndsAndReleasesItsResources(List<Long> seeds, int edition, @TempDir Path directory) {
+  void everyRunEndsAndReleasesItsResources(List<Long> seeds, @TempDir Path directory) {
     List<WorkflowType<?, ?>> types =
-        Builds.compile(seeds.stream().map(seed -> source(seed, edition)).toList(), directory)
-            .stream()
+        Builds.compile(seeds.stream().map(RealThreadsIT::source).toList(), directory).stream()
             .<WorkflowType<?, ?>>map(
                 type -> WorkflowType.of(type, ledger, new Ledger.Service(ledger)))
             .toList();
@@ -125,7 +121,7 @@ class RealThreadsIT {
   }
 
   /** Adapts a program to real time and a shared cluster, and begins it with concurrent tasks. */
-  private static String source(long seed, int edition) {
+  private static String source(long seed) {
     Set<Construct> grammar = EnumSet.allOf(Construct.class);
     grammar.removeIf(Construct::isMistake);
     Program program =
@@ -133,11 +129,12 @@ class RealThreadsIT {
             Programs.of(seed, grammar, grammar)
                 .toString()
                 .replaceFirst("\\{", "{ALL{BOUNDED_ALL{TASK}}{TASK} "));
-    return ProgramSource.render(program, edition, null)
+    return ProgramSource.render(program, null)
         .replaceAll("\"(generated|main|fixed\\d+)\"", "\"$1-" + seed + "\"")
         .replace("Duration.ofSeconds", "Duration.ofMillis")
         .replace("\"17s\"", "\"17ms\"")
-        .replace("@SideEffect()", "@SideEffect(platformThread = " + (seed % 4 == 0) + ")")
+        .replace(
+            "@Retry(attempts = 1)", "@Retry(attempts = 1), platformThread = " + (seed % 4 == 0))
         .replace(
             "@SideEffect(",
             "@SideEffect(timeout = \"2h\", heartbeatTimeout = \"1h\", limit = \"" + QUEUE + "\", ");

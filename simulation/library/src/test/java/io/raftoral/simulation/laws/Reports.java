@@ -5,21 +5,14 @@ import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunWarning;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** The number of a run's warnings, by kind. */
 record Reports(Map<String, Long> counts) {
-  /** False on the jars of release 0.5.0. */
-  static final boolean SUPPORTED =
-      Stream.of(RaftoralClient.class.getMethods())
-          .anyMatch(method -> method.getName().equals("warnings"));
 
   static Reports of(RaftoralClient client, RunSummary run) {
     Map<String, Long> counts = new TreeMap<>();
-    if (SUPPORTED) {
-      for (RunWarning warning : client.warnings(run.workflowId(), run.run())) {
-        counts.merge(warning.kind(), warning.count(), Long::sum);
-      }
+    for (RunWarning warning : client.warnings(run.workflowId(), run.run())) {
+      counts.merge(warning.kind(), warning.count(), Long::sum);
     }
     return new Reports(counts);
   }

@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * A generated edition 3 payment workflow whose declarations are truthful. Every statement has a
- * number, and every payment a step of its own, so that a warning can be matched with its calls.
+ * A generated payment workflow whose declarations are truthful. Every statement has a number, and
+ * every payment a step of its own, so that a warning can be matched with its calls.
  *
  * @param roots the entry method, the update handler and the signal handler
  */

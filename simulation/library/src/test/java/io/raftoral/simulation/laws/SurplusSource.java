@@ -35,7 +35,7 @@ final class SurplusSource {
       import java.util.List;
       import java.util.concurrent.Callable;
 
-      @DistributedWorkflow(name = "generated", edition = 3)
+      @DistributedWorkflow(name = "generated")
       @SideEffectDefaults(timeout = "%dms", notOn = Declined.class)
       public class Generated {
       private final Bank bank;
