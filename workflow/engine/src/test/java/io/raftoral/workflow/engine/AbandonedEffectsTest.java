@@ -125,6 +125,7 @@ class AbandonedEffectsTest {
                                       cluster.world.call(effect);
                                       return "once";
                                     })
+                                .withTimeout(Duration.ofHours(1))
                                 .withDelivery(Delivery.AT_MOST_ONCE)
                                 .call()))));
     cluster.advance(5_000);

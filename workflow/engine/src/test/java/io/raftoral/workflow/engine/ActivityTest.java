@@ -162,6 +162,7 @@ class ActivityTest {
                           currentCluster.get().world.call(effect);
                           return "done";
                         })
+                    .withTimeout(Duration.ofHours(1))
                     .call());
     cluster.world.block();
     cluster.advance(60_000);
@@ -210,6 +211,7 @@ class ActivityTest {
               currentCluster.get().world.call(effect);
               return "done";
             })
+        .withTimeout(Duration.ofHours(1))
         .call();
   }
 

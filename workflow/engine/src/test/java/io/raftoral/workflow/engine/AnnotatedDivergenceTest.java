@@ -61,10 +61,10 @@ class AnnotatedDivergenceTest {
       Workflow.receive("never", String.class);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void one() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void two() {}
   }
 

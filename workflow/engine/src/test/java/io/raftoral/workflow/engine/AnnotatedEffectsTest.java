@@ -67,7 +67,7 @@ class AnnotatedEffectsTest {
       return pay(cents) + ", " + close();
     }
 
-    @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "findPayment")
+    @SideEffect(timeout = "1h", delivery = Delivery.AT_MOST_ONCE, verify = "findPayment")
     private int pay(int cents) {
       EVENTS.add("pay " + Workflow.idempotencyKey());
       waitForever();
@@ -79,7 +79,7 @@ class AnnotatedEffectsTest {
       return Verified.happened(cents + 1);
     }
 
-    @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "isClosed")
+    @SideEffect(timeout = "1h", delivery = Delivery.AT_MOST_ONCE, verify = "isClosed")
     private static String close() {
       return "closed";
     }
@@ -111,7 +111,7 @@ class AnnotatedEffectsTest {
       }
     }
 
-    @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "isClosed")
+    @SideEffect(timeout = "1h", delivery = Delivery.AT_MOST_ONCE, verify = "isClosed")
     private static String close() {
       waitForever();
       return "closed";
@@ -194,7 +194,7 @@ class AnnotatedEffectsTest {
       return call();
     }
 
-    @SideEffect(limit = "bank")
+    @SideEffect(timeout = "1h", limit = "bank")
     private String call() {
       return "called";
     }
@@ -235,7 +235,7 @@ class AnnotatedEffectsTest {
               });
     }
 
-    @SideEffect(limit = "bank", limitKey = "accountOf", limitPriority = 2)
+    @SideEffect(timeout = "1h", limit = "bank", limitKey = "accountOf", limitPriority = 2)
     String send(Transfer transfer, long times) {
       return "sent";
     }
@@ -244,7 +244,7 @@ class AnnotatedEffectsTest {
       return transfer.account() + " " + times;
     }
 
-    @SideEffect(limit = "bank", limitKey = "branch")
+    @SideEffect(timeout = "1h", limit = "bank", limitKey = "branch")
     String audit(int cents) {
       return "audited";
     }
@@ -253,7 +253,7 @@ class AnnotatedEffectsTest {
       return branch;
     }
 
-    @SideEffect(limit = "bank", limitKey = "accountOf")
+    @SideEffect(timeout = "1h", limit = "bank", limitKey = "accountOf")
     String refund(Transfer transfer) {
       return "refunded";
     }
@@ -262,7 +262,7 @@ class AnnotatedEffectsTest {
       return transfer.account();
     }
 
-    @SideEffect(limit = "bank", limitPriority = 9)
+    @SideEffect(timeout = "1h", limit = "bank", limitPriority = 9)
     static String close(int cents) {
       return "closed";
     }
@@ -308,7 +308,7 @@ class AnnotatedEffectsTest {
       return pay(0);
     }
 
-    @SideEffect(limit = "bank", limitKey = "keyOf")
+    @SideEffect(timeout = "1h", limit = "bank", limitKey = "keyOf")
     String pay(int length) {
       return "paid";
     }
@@ -341,7 +341,7 @@ class AnnotatedEffectsTest {
       return pay(cents);
     }
 
-    @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "find", noOp = "note")
+    @SideEffect(timeout = "1h", delivery = Delivery.AT_MOST_ONCE, verify = "find", noOp = "note")
     String pay(int cents) {
       waitForever();
       return "paid";
@@ -395,7 +395,7 @@ class AnnotatedEffectsTest {
       return callOnNewThread(() -> pay(cents));
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String pay(int cents) {
       EVENTS.add("pay");
       return "paid " + cents;
@@ -416,12 +416,12 @@ class AnnotatedEffectsTest {
       return payInParts(cents);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String payInParts(int cents) {
       return callOnNewThread(() -> pay(cents - 1)) + " and " + pay(1);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String pay(int cents) {
       EVENTS.add("pay");
       return "paid " + cents;

@@ -249,7 +249,7 @@ class AnnotatedLanguageTest {
       this.price = price;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private int priceOf(Item item) {
       CALLS.add("priceOf " + item.name() + " " + Workflow.effect().effect());
       int cents = price.apply(item);
@@ -258,30 +258,30 @@ class AnnotatedLanguageTest {
       return (int) (wide + text.length() - text.length());
     }
 
-    @SideEffect(name = "all-items")
+    @SideEffect(timeout = "1h", name = "all-items")
     List<Item> items(long from, double factor, int count) {
       CALLS.add("items");
       return IntStream.range(0, count).mapToObj(i -> new Item("i" + from + factor, i)).toList();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     static Shape shape() {
       CALLS.add("shape");
       return new Shape.Square(3);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private void nothing() {
       CALLS.add("nothing");
       CALLS.add("nested " + priceOf(new Item("x", 1)));
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private BigDecimal exact() {
       return new BigDecimal("1.10");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private Map<String, Item> map() {
       return Map.of("k", new Item("m", 1));
     }
@@ -341,7 +341,7 @@ class AnnotatedLanguageTest {
   static class Throws {
     @Replicated private int attempts;
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String charge() throws DeclinedException {
       if (attempts < 3) {
         throw new DeclinedException("no money");
@@ -403,7 +403,7 @@ class AnnotatedLanguageTest {
     }
 
     @Override
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String next(String present) {
       CALLS.add(present);
       return present + "+";

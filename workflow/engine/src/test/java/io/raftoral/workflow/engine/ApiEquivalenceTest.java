@@ -97,7 +97,7 @@ class ApiEquivalenceTest {
       return bank.charge(order.cents());
     }
 
-    @SideEffect(retry = @Retry(attempts = 3, backoff = "1s"))
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 3, backoff = "1s"))
     private String ship(Order order) throws IOException {
       return order.item() + bank.charge(1);
     }
@@ -124,6 +124,7 @@ class ApiEquivalenceTest {
     String parcel =
         context
             .<String>sideEffect("ship", String.class, call -> order.item() + bank.charge(1))
+            .withTimeout(Duration.ofHours(1))
             .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
             .call();
     status.set(Status.SHIPPED);

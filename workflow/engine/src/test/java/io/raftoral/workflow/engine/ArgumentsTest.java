@@ -10,7 +10,6 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.lint.LintPolicy;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
@@ -84,13 +83,13 @@ class ArgumentsTest {
       return "done";
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void number(String text, int cents) {}
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void any(Object value) {}
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void take(List<String> values) {
       values.clear();
     }
@@ -185,14 +184,6 @@ class ArgumentsTest {
     TestCluster cluster = cluster();
     cluster.node(2).registered = List.of(Registration.of(LaterShop.class, true, LintPolicy.NONE));
     run((everyNodeOwns ? cluster.share() : cluster).open(), "same");
-    assertThat(cluster.describe(1, "w").divergences()).isEmpty();
-  }
-
-  @Test
-  void argumentsAreNotComparedWhileAMemberHasAnOlderFormat() {
-    TestCluster cluster = cluster();
-    cluster.node(3).format = Format.SECOND;
-    run(cluster.open(), "number");
     assertThat(cluster.describe(1, "w").divergences()).isEmpty();
   }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine;
 
 import static io.raftoral.workflow.engine.RacingCluster.call;
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ObjectStore;
@@ -10,7 +11,6 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,11 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** A run that is blocked at its deadline times out as soon as it can be replayed. */
 class BlockedRunTimeoutTest {
@@ -32,22 +32,6 @@ class BlockedRunTimeoutTest {
 
   private final List<String> ledger = new ArrayList<>();
   private String firstEffect = "charge";
-
-  record Scenario(Rules rules, int format, boolean inSaga, long blockedMs) {}
-
-  static List<Scenario> scenarios() {
-    List<Scenario> scenarios = new ArrayList<>();
-    for (boolean inSaga : List.of(false, true)) {
-      // The second time exceeds the hour that a run has for its compensations.
-      for (long blockedMs : List.of(TIMEOUT_MS, 3_690_000L)) {
-        scenarios.add(new Scenario(Rules.EDITION_1, Format.FIFTH, inSaga, blockedMs));
-        for (Rules rules : Rules.values()) {
-          scenarios.add(new Scenario(rules, Format.NEWEST, inSaga, blockedMs));
-        }
-      }
-    }
-    return scenarios;
-  }
 
   private String order(WorkflowContext context, String input) {
     call(context, ledger, firstEffect);
@@ -62,8 +46,8 @@ class BlockedRunTimeoutTest {
         });
   }
 
-  private static RacingCluster start(int format, WorkflowType<?, ?> type) {
-    RacingCluster cluster = new RacingCluster(format, type);
+  private static RacingCluster start(WorkflowType<?, ?> type) {
+    RacingCluster cluster = new RacingCluster(type);
     cluster.deployed.execute(
         new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
     return cluster;
@@ -86,13 +70,14 @@ class BlockedRunTimeoutTest {
     cluster.nodes.advance(1_000);
   }
 
+  /** The longer time exceeds the hour that a run has for its compensations. */
   @ParameterizedTest
-  @MethodSource("scenarios")
-  void aRecoveredRunTimesOutInsteadOfContinuing(Scenario scenario) {
-    var type = scenario.rules().type(scenario.inSaga() ? this::orderInSaga : this::order);
-    RacingCluster cluster = start(scenario.format(), type);
+  @CsvSource({"false, 30000", "false, 3690000", "true, 30000", "true, 3690000"})
+  void aRecoveredRunTimesOutInsteadOfContinuing(boolean inSaga, long blockedMs) {
+    var type = type(inSaga ? this::orderInSaga : this::order);
+    RacingCluster cluster = start(type);
     block(cluster, type);
-    cluster.nodes.advance(scenario.blockedMs());
+    cluster.nodes.advance(blockedMs);
     rebuild(cluster);
     assertThat(cluster.run().problem()).contains("renamed");
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
@@ -102,15 +87,13 @@ class BlockedRunTimeoutTest {
     rebuild(cluster);
 
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
-    assertThat(ledger)
-        .isEqualTo(scenario.inSaga() ? List.of("charge", "refund") : List.of("charge"));
+    assertThat(ledger).isEqualTo(inSaga ? List.of("charge", "refund") : List.of("charge"));
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aRunThatWasCancelledWhileBlockedCompensatesOnce(Rules rules) {
-    var type = rules.type(this::orderInSaga);
-    RacingCluster cluster = start(Format.NEWEST, type);
+  @Test
+  void aRunThatWasCancelledWhileBlockedCompensatesOnce() {
+    var type = type(this::orderInSaga);
+    RacingCluster cluster = start(type);
     block(cluster, type);
     cluster.cancel();
     cluster.nodes.advance(TIMEOUT_MS);
@@ -122,8 +105,8 @@ class BlockedRunTimeoutTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void aBranchThatIsAboutToBlockKeepsItsSaga(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void aBranchThatIsAboutToBlockKeepsItsSagaAlsoInAStoredThreadsRun(Rules rules) {
     var type =
         rules.type(
             (context, input) -> {
@@ -135,7 +118,7 @@ class BlockedRunTimeoutTest {
                   };
               return context.all(List.of(other, order)).toString();
             });
-    RacingCluster cluster = start(Format.NEWEST, type);
+    RacingCluster cluster = start(type);
     block(cluster, type);
     cluster.signal("other", "a");
     cluster.nodes.advance(TIMEOUT_MS);
@@ -151,11 +134,10 @@ class BlockedRunTimeoutTest {
     assertCompensated(cluster);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aFormerOwnerCompensatesHoursAfterItWasBlocked(Rules rules) {
-    var type = rules.type(this::orderInSaga);
-    RacingCluster cluster = start(Format.NEWEST, type);
+  @Test
+  void aFormerOwnerCompensatesHoursAfterItWasBlocked() {
+    var type = type(this::orderInSaga);
+    RacingCluster cluster = start(type);
     block(cluster, type);
     cluster.nodes.advance(TIMEOUT_MS);
     cluster.nodes.elect(1);
@@ -170,11 +152,10 @@ class BlockedRunTimeoutTest {
     assertCompensated(cluster);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aCompensationThatWasBlockedGetsAWholeHour(Rules rules) {
+  @Test
+  void aCompensationThatWasBlockedGetsAWholeHour() {
     var type =
-        rules.type(
+        type(
             (context, input) ->
                 context.saga(
                     saga -> {
@@ -182,7 +163,7 @@ class BlockedRunTimeoutTest {
                           () -> call(context, ledger, context.receive("undo", String.class)));
                       return order(context, input);
                     }));
-    RacingCluster cluster = start(Format.NEWEST, type);
+    RacingCluster cluster = start(type);
     cluster.nodes.advance(TIMEOUT_MS);
     block(cluster, type);
     cluster.nodes.advance(Duration.ofSeconds(40).toMillis());
@@ -198,7 +179,7 @@ class BlockedRunTimeoutTest {
 
   @ParameterizedTest
   @CsvSource({"true, false, 1", "false, true, 1", "true, true, 2", "false, false, 0"})
-  void anOutageOfThePayloadStoreLosesNoSaga(
+  void anOutageOfThePayloadStoreLosesNoSagaOfAStoredThreadsRun(
       boolean inActiveBranch, boolean inStalledBranch, int refunds, @TempDir Path directory)
       throws IOException {
     var type =
@@ -220,7 +201,7 @@ class BlockedRunTimeoutTest {
             });
     Path objects = Files.createDirectory(directory.resolve("objects"));
     var store = PayloadStore.of(ObjectStore.directory(objects)).withThresholdBytes(1024);
-    RacingCluster cluster = new RacingCluster(Format.NEWEST, type);
+    RacingCluster cluster = new RacingCluster(type);
     cluster.nodes.reconfigure(config -> config.withEnvelopes(Envelopes.NONE.withStore(store)));
     cluster.deployed.deploy(type);
     cluster.deployed.execute(

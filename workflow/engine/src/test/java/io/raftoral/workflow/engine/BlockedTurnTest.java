@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.driver.Group.ProposalListener;
@@ -11,7 +12,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Update;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Format;
@@ -22,6 +23,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Corrected code continues a blocked turn as if no side effect had been recorded during it. */
 class BlockedTurnTest {
@@ -50,30 +52,37 @@ class BlockedTurnTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"8,false,new", "8,true,new", "7,false,old"})
-  void aMarkerAfterTheBugTakesTheActivePath(int format, boolean inHandler, String path) {
+  @ValueSource(booleans = {false, true})
+  void aMarkerAfterTheBugTakesTheActivePath(boolean inHandler) {
+    assertPathAfterTheBug(OldRules.NONE, inHandler, "new");
+  }
+
+  @Test
+  void aMarkerAfterTheBugTakesTheOldPathInAStoredFormat7Run() {
+    assertPathAfterTheBug(OldRules.EDITION_2.inFormat(Format.SEVENTH), false, "old");
+  }
+
+  private void assertPathAfterTheBug(OldRules rules, boolean inHandler, String path) {
     WorkflowType<String, String> type =
-        Rules.EDITION_2
-            .type(
-                (context, _) -> {
-                  if (inHandler) {
-                    context.onSignal("go", String.class, _ -> ship(context));
-                    charge(context);
-                  } else {
-                    context.all(
-                        List.<Callable<String>>of(
-                            () -> charge(context),
-                            () -> charge(context),
-                            () -> {
-                              context.receive("go", String.class);
-                              return ship(context);
-                            }));
-                  }
-                  context.sleep(Duration.ofSeconds(40));
-                  return "done";
-                })
+        type((context, _) -> {
+              if (inHandler) {
+                context.onSignal("go", String.class, _ -> ship(context));
+                charge(context);
+              } else {
+                context.all(
+                    List.<Callable<String>>of(
+                        () -> charge(context),
+                        () -> charge(context),
+                        () -> {
+                          context.receive("go", String.class);
+                          return ship(context);
+                        }));
+              }
+              context.sleep(Duration.ofSeconds(40));
+              return "done";
+            })
             .withSuspendOn(List.of(NullPointerException.class));
-    RacingCluster run = new RacingCluster(format, type);
+    RacingCluster run = new RacingCluster(type.withOldRules(rules));
     bank.add(run.nodes.world);
     run.nodes.world.block();
     run.start().signal("go", "");
@@ -94,18 +103,16 @@ class BlockedTurnTest {
   @Test
   void aNewMarkerBeforeAnEffectThatWasRecordedOutOfTurnTakesTheOldPath() {
     WorkflowType<String, String> type =
-        Rules.EDITION_2
-            .type(
-                (context, _) ->
-                    context
-                        .all(
-                            List.<Callable<String>>of(
-                                () -> charge(context),
-                                () -> !broken && context.changed("free") ? "free" : charge(context),
-                                () -> ship(context)))
-                        .toString())
+        type((context, _) ->
+                context
+                    .all(
+                        List.<Callable<String>>of(
+                            () -> charge(context),
+                            () -> !broken && context.changed("free") ? "free" : charge(context),
+                            () -> ship(context)))
+                    .toString())
             .withSuspendOn(List.of(NullPointerException.class));
-    RacingCluster run = new RacingCluster(Format.NEWEST, type);
+    RacingCluster run = new RacingCluster(type);
     bank.add(run.nodes.world);
     run.start().nodes.advance(500);
     assertThat(run.deployed.problems("w")).isNotEmpty();
@@ -118,7 +125,7 @@ class BlockedTurnTest {
     assertThat(run.nodes.world.calls()).hasSize(2);
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Original {
     record Tip(int cents) {}
 
@@ -136,7 +143,7 @@ class BlockedTurnTest {
       return total;
     }
 
-    @SideEffect(delivery = Delivery.AT_MOST_ONCE)
+    @SideEffect(timeout = "1h", delivery = Delivery.AT_MOST_ONCE)
     private void charge() throws InterruptedException {
       bank.getFirst().call(Workflow.effect());
     }
@@ -153,7 +160,7 @@ class BlockedTurnTest {
     }
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Renamed {
     record Tip(int amount) {}
 
@@ -171,7 +178,7 @@ class BlockedTurnTest {
       return total;
     }
 
-    @SideEffect(delivery = Delivery.AT_MOST_ONCE)
+    @SideEffect(timeout = "1h", delivery = Delivery.AT_MOST_ONCE)
     private void charge() throws InterruptedException {
       bank.getFirst().call(Workflow.effect());
     }

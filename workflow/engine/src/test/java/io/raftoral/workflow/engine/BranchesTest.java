@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
-class BranchesTest extends SchedulerScenarios {
+class BranchesTest extends Scenarios {
   @Test
   void allJoinsItsBranchesInTheirOrderWhicheverEndsFirst() {
     everywhere(
@@ -49,7 +49,7 @@ class BranchesTest extends SchedulerScenarios {
                         try {
                           return context.receive("never", String.class);
                         } catch (WorkflowCancelledException cancelled) {
-                          sleepAsCleanup(context, Duration.ofSeconds(1));
+                          context.shielded(() -> context.sleep(Duration.ofSeconds(1)));
                           undone.add("undone");
                           throw cancelled;
                         }
@@ -121,14 +121,14 @@ class BranchesTest extends SchedulerScenarios {
               return String.join(" ", context.all(tasks));
             });
     long run = testCluster.describe(1, "w").summary().run();
-    String prefix = (cooperative ? "test-\\w+/w/" : "test/w/") + run + "/";
-    String keys = cooperative ? "1.0.2 1.1.2 1.2.2" : "1.0.1 1.1.1 1.2.1";
+    String prefix = "test-\\w+/w/" + run + "/";
+    String keys = "1.0.2 1.1.2 1.2.2";
     assertThat(testCluster.describe(3, "w").result())
         .matches("\"" + prefix + keys.replace(" ", " " + prefix) + "\"");
   }
 
   @Test
-  void onlyCooperativeBranchesCanAssignAVariableOfAnotherBranch() {
+  void aBranchCanAssignAVariableOfAnotherBranch() {
     TestCluster testCluster =
         started(
             (context, input) -> {
@@ -143,12 +143,8 @@ class BranchesTest extends SchedulerScenarios {
                             return "assigned";
                           })));
             });
-    if (cooperative) {
-      assertThat(testCluster.describe(2, "w").variables()).containsEntry("mine", "\"x\"");
-    } else {
-      assertThat(testCluster.describe(2, "w").failureMessage())
-          .contains("belongs to another branch");
-    }
+
+    assertThat(testCluster.describe(2, "w").variables()).containsEntry("mine", "\"x\"");
   }
 
   @Test

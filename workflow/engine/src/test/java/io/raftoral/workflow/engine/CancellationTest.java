@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Cancellation edge cases found by the simulator's random workflows. */
 @Tag("quick")
-class CancellationTest extends EditionScenarios {
+class CancellationTest extends Scenarios {
   private Effect<String> blockingEffect(WorkflowContext context) {
     return context.sideEffect(
         "e",

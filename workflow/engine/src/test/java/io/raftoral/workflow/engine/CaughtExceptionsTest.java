@@ -7,10 +7,9 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.lint.LintPolicy;
-import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.Result;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.sql.SQLIntegrityConstraintViolationException;
@@ -157,7 +156,7 @@ class CaughtExceptionsTest {
       }
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 1))
     void fail(String how) throws Exception {
       switch (how) {
         case "declined" -> throw new Declined(51, Reason.STOLEN, List.of(Duration.ofSeconds(3)));
@@ -212,16 +211,6 @@ class CaughtExceptionsTest {
     assertThat(result("disconnected")).isEqualTo("\"503xx\"");
     assertThat(result("large")).isEqualTo("\"429\"");
     assertThat(result("large cause")).isEqualTo("\"502\"");
-  }
-
-  @Test
-  void olderFormatsStoreAllFieldsOfAnExceptionOrNone() {
-    Result.Origin storedFailure =
-        Result.Failure.of(new Rejected(1, 1).initCause(new Disconnected(503)))
-            .keptIn(Format.FOURTH)
-            .origin();
-    assertThat(storedFailure.fields()).containsOnlyKeys("status", "body");
-    assertThat(Objects.requireNonNull(storedFailure.cause()).origin().fields()).isEmpty();
   }
 
   @Test

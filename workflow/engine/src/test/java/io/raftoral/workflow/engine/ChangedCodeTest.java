@@ -29,7 +29,10 @@ class ChangedCodeTest {
       Pattern.compile("if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ new code } else \\{ old code }");
 
   private static String effect(WorkflowContext context, String name) {
-    return context.sideEffect(name, String.class, call -> name + " ").call();
+    return context
+        .sideEffect(name, String.class, call -> name + " ")
+        .withTimeout(Duration.ofHours(1))
+        .call();
   }
 
   /** Returns a workflow that runs {@code changedStep} between two fixed steps. */

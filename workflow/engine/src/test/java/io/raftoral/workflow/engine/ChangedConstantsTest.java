@@ -18,25 +18,25 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** Open runs continue with the constants of a new build, and its nodes warn about that. */
 @Isolated // Replaces System.err.
 class ChangedConstantsTest {
-  @DistributedWorkflow(name = "order", edition = 2)
+  @DistributedWorkflow(name = "order")
   static class Original {
     public String run(String input) {
       charge(1000);
       return Workflow.receive("ship", String.class, Duration.ofDays(7)).orElseThrow();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void charge(int cents) {}
   }
 
-  @DistributedWorkflow(name = "order", edition = 2)
+  @DistributedWorkflow(name = "order")
   static class Changed {
     public String run(String input) {
       charge(1500);
       return Workflow.receive("ship", String.class, Duration.ofDays(1)).orElseThrow();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void charge(int cents) {}
   }
 

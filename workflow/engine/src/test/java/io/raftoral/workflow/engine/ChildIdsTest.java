@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Child starts are idempotent by ID, like client starts. */
-class ChildIdsTest extends EditionScenarios {
+class ChildIdsTest extends Scenarios {
   private static ChildWorkflow<String> child(WorkflowContext context, String input) {
     return context.startChild(CHILD, "c", input, ParentClosePolicy.TERMINATE);
   }
@@ -26,7 +26,7 @@ class ChildIdsTest extends EditionScenarios {
 
   private String resultAfterFailover(WorkflowCode<String, String> code) {
     TestCluster testCluster = three(type(code), CHILD);
-    testCluster.announceAll();
+
     testCluster.submit("w", "w", "\"in\"");
     testCluster.advance(1_500);
     testCluster.crash(1);
@@ -67,11 +67,11 @@ class ChildIdsTest extends EditionScenarios {
   }
 
   @Test
-  void anIdenticalStartReturnsTheSameChildOnlyInEdition1() {
+  void anIdenticalSecondStartIsRefused() {
     assertThat(
             resultAfterFailover(
                 (context, input) ->
                     child(context, "one").result() + childResultOrErrorCode(context, "one")))
-        .isEqualTo(edition == 1 ? "\"oneone\"" : "\"oneID_IN_USE\"");
+        .isEqualTo("\"oneID_IN_USE\"");
   }
 }

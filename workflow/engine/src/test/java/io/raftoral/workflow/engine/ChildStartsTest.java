@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static io.raftoral.workflow.engine.RacingCluster.call;
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ChildWorkflow;
@@ -30,7 +31,7 @@ class ChildStartsTest {
   private final List<String> ledger = new ArrayList<>();
 
   private final WorkflowType<String, String> child =
-      Rules.EDITION_1.type(
+      type(
           "child",
           (context, input) ->
               context.saga(
@@ -55,8 +56,8 @@ class ChildStartsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aRepeatedIdIsRefusedOrReported(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void aRepeatedIdIsRefusedOrReportedInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -68,8 +69,8 @@ class ChildStartsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void soIsAnIdFromBeforeContinueAsNew(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void anIdFromBeforeContinueAsNewIsRefusedOrReportedInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -82,8 +83,8 @@ class ChildStartsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aRestartedParentReplacesItsChildAfterTheCompensation(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void aRestartedParentReplacesItsChildAfterTheCompensationAlsoInAStoredRun(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -131,8 +132,8 @@ class ChildStartsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void onlyEdition2CancelsTheChildOfALosingBranchBeforeThatCompensates(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
+  void aLosingBranchCancelsItsChildBeforeItCompensatesExceptInAStoredEdition1Run(Rules rules) {
     loseRace(
         rules,
         context ->
@@ -152,11 +153,10 @@ class ChildStartsTest {
                 : List.of("book", "refund"));
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void aLosingBranchCancelsUnawaitedChildrenUnlessTheyHaveAPolicy(Rules rules) {
+  @Test
+  void aLosingBranchCancelsUnawaitedChildrenUnlessTheyHaveAPolicy() {
     loseRace(
-        rules,
+        Rules.EDITION_3,
         context -> {
           var _ = context.all(List.of("a", "b"), 2, id -> context.startChild(child, id, "").id());
           var _ = context.startChild(child, "c", "", ParentClosePolicy.TERMINATE);
@@ -165,12 +165,11 @@ class ChildStartsTest {
     assertThat(ledger).containsExactly("book", "book", "book", "undo", "undo");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void aFailedBranchCancelsTheChildOfItsSibling(Rules rules) {
+  @Test
+  void aFailedBranchCancelsTheChildOfItsSibling() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   try {
                     return context
@@ -190,12 +189,11 @@ class ChildStartsTest {
     assertThat(ledger).containsExactly("book", "fail", "undo");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void aChildThatALosingBranchOnlyAwaitsKeepsRunning(Rules rules) {
+  @Test
+  void aChildThatALosingBranchOnlyAwaitsKeepsRunning() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   ChildWorkflow<String> started = context.startChild(child, "c", "");
                   return context.race(
@@ -217,7 +215,7 @@ class ChildStartsTest {
   }
 
   @Test
-  void aParentThatAwaitsItsCancelledChildIsWarned() {
+  void aStoredEdition1ParentThatAwaitsItsCancelledChildIsWarned() {
     RacingCluster cluster =
         RacingCluster.running(
             Rules.EDITION_1.type(
@@ -229,7 +227,7 @@ class ChildStartsTest {
   }
 
   @Test
-  void theRemedyLetsTheChildFinish() {
+  void theRemedyLetsTheChildOfAStoredEdition1ParentFinish() {
     RacingCluster cluster =
         RacingCluster.running(
             Rules.EDITION_1.type(
@@ -242,7 +240,7 @@ class ChildStartsTest {
   }
 
   @Test
-  void aChildThatSwallowsItsCancellationIsListedAsStuck() {
+  void aStoredEdition1ChildThatSwallowsItsCancellationIsListedAsStuck() {
     WorkflowType<String, String> stubborn =
         Rules.EDITION_1.type(
             "child",

@@ -10,9 +10,9 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
  */
 class ChildStatusTest extends QueueScenarios {
-  private TestCluster open(int format) {
-    TestCluster testCluster = open(format, type(ChildStatusTest::parent), CHILD);
+  private TestCluster withQueue() {
+    TestCluster testCluster = open(Format.NEWEST, type(ChildStatusTest::parent), CHILD);
     putQueue(testCluster, "q", QueueLimits.NONE);
     return testCluster;
   }
@@ -51,7 +51,10 @@ class ChildStatusTest extends QueueScenarios {
     } catch (Exception unexpected) {
       throw new IllegalStateException(unexpected);
     }
-    context.sideEffect(childStatus, Boolean.class, effect -> true).call();
+    context
+        .sideEffect(childStatus, Boolean.class, effect -> true)
+        .withTimeout(Duration.ofHours(1))
+        .call();
     context.receive("go", String.class);
     return childStatus;
   }
@@ -73,7 +76,7 @@ class ChildStatusTest extends QueueScenarios {
   void aParentSeesTheStatusOfAnExternallyEndedChild(
       String input, boolean terminate, String status) {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster testCluster = open(Format.NEWEST);
+      TestCluster testCluster = withQueue();
       accepted(testCluster, start("w", input, null));
       end(testCluster, "c", terminate);
       make(trouble, testCluster);
@@ -84,7 +87,7 @@ class ChildStatusTest extends QueueScenarios {
   @ParameterizedTest
   @EnumSource(names = {"NONE", "ALL_RESTART"})
   void aChildThatThrowsHasFailed(Trouble trouble) {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     accepted(testCluster, start("w", "fail", null));
     make(trouble, testCluster);
     assertParentSaw(testCluster, "FAILED");
@@ -93,7 +96,7 @@ class ChildStatusTest extends QueueScenarios {
   @ParameterizedTest
   @CsvSource({"true, TERMINATED", "false, CANCELLED"})
   void aParentSeesTheStatusOfAChildThatEndsWhileQueued(boolean purge, String status) {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     changeQueue(testCluster, "q", Kind.PAUSE);
     accepted(testCluster, start("w", "main", null));
     if (purge) {
@@ -102,25 +105,5 @@ class ChildStatusTest extends QueueScenarios {
       end(testCluster, "c", false);
     }
     assertParentSaw(testCluster, status);
-  }
-
-  @Test
-  void anEndThatWasRecordedInAMixedClusterReplaysAsFailed() {
-    TestCluster testCluster = open(Format.THIRD);
-    accepted(testCluster, start("w", "main", null));
-    end(testCluster, "c", true);
-    upgrade(testCluster);
-    make(Trouble.ALL_RESTART, testCluster);
-    assertParentSaw(testCluster, "FAILED");
-  }
-
-  @Test
-  void aParentFromBeforeTheUpgradeSeesTheStatusOfAChildThatEndsAfterIt() {
-    TestCluster testCluster = open(Format.THIRD);
-    accepted(testCluster, start("w", "main", null));
-    upgrade(testCluster);
-    end(testCluster, "c", true);
-    make(Trouble.ALL_RESTART, testCluster);
-    assertParentSaw(testCluster, "TERMINATED");
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +12,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.RunTargets;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -36,7 +36,7 @@ class ChildStepRetryTest {
 
   /** The input is the number of generations down to "c0", which charges. */
   private final WorkflowType<String, String> child =
-      Rules.EDITION_2.type(
+      type(
           "child",
           (context, depth) ->
               depth.startsWith("PT")
@@ -374,7 +374,7 @@ class ChildStepRetryTest {
   @Test
   void aChildsFailedRefundIsRetriedAfterItsParentHasReturned() {
     var payment =
-        Rules.EDITION_2.type(
+        type(
             "payment",
             (context, _) ->
                 context.saga(
@@ -385,7 +385,7 @@ class ChildStepRetryTest {
     cluster.down.add("refund");
     cluster.run(
         payment,
-        Rules.EDITION_2.type(
+        type(
             (context, _) -> {
               try {
                 return context.startChild(payment, "c0", "").result();
@@ -416,9 +416,7 @@ class ChildStepRetryTest {
 
   /** Runs an order during an outage, which then ends. */
   private void run(Function<WorkflowContext, String> order) {
-    cluster.run(
-        child,
-        Rules.EDITION_2.type((context, input) -> input.isEmpty() ? order.apply(context) : input));
+    cluster.run(child, type((context, input) -> input.isEmpty() ? order.apply(context) : input));
     cluster.down.clear();
   }
 

@@ -14,6 +14,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Format;
 import java.io.IOException;
@@ -51,8 +52,7 @@ class CodePositionTest {
 
   private final List<String> ledger = new ArrayList<>();
   private @Nullable RacingCluster cluster;
-  private int format = Format.NEWEST;
-  private Rules rules = Rules.EDITION_2;
+  private OldRules rules = OldRules.NONE;
 
   /**
    * The generated part of a program.
@@ -113,16 +113,15 @@ class CodePositionTest {
     "EDITION_1, BRANCH, MAIN",
     "EDITION_2, MAIN, BRANCH"
   })
-  void aMarkerAlsoHasOneAnswerInARunFromBeforeAnUpgrade(
+  void aMarkerAlsoHasOneAnswerInAStoredFormat7Run(
       Rules older, CodePosition first, CodePosition second) {
-    rules = older;
-    format = Format.SEVENTH;
+    rules = older.stored().inFormat(Format.SEVENTH);
     aChargeThatOneMarkerMovesHappensOnce(new Layout(0, List.of(second), List.of(first), 0, 0));
   }
 
   @Test
-  void theDifferentAnswersThatAnOlderFormatHasRecordedAreReplayed() {
-    format = Format.SEVENTH;
+  void theDifferentAnswersOfAStoredFormat7RunAreReplayed() {
+    rules = OldRules.EDITION_2.inFormat(Format.SEVENTH);
     Layout layout = new Layout(0, List.of(CodePosition.BRANCH), List.of(), 0, 0);
     start(layout, movedCharge(layout, false));
     TestCluster nodes = cluster().nodes;
@@ -194,13 +193,13 @@ class CodePositionTest {
   @ParameterizedTest
   @CsvSource({"BRANCH, SAGA", "RACE_WINNER, SAGA", "SAGA, BRANCH"})
   void aCompensationCoversTheBookingOfAFailedInnerSaga(CodePosition outer, CodePosition inner) {
-    rules = Rules.EDITION_3;
+
     onlyTheWinnerOfARaceStaysBooked(new Layout(0, List.of(), List.of(outer, inner), 9_000, 0));
   }
 
   @Test
   void aFailedInnerSagaWithoutLateWorkLeavesTheCompensationToASibling() {
-    rules = Rules.EDITION_3;
+
     String result =
         run(
             new Layout(0, List.of(), List.of(), 9_000, 0),
@@ -253,8 +252,8 @@ class CodePositionTest {
   }
 
   @Test
-  void aRunOfAnOlderFormatKeepsBothBookingsAndReportsThat() {
-    format = Format.SEVENTH;
+  void aStoredFormat7RunKeepsBothBookingsAndReportsThat() {
+    rules = OldRules.EDITION_2.inFormat(Format.SEVENTH);
     Layout layout = Layout.of(0);
 
     var _ = run(layout, context -> raceBookings(layout, context, Effect::withFinishOnCancel));
@@ -266,8 +265,9 @@ class CodePositionTest {
   /** Both branches can end before the race is decided, so no cancellation reaches the loser. */
   @ParameterizedTest
   @CsvSource({"MAIN, 0", "MAIN, 1", "BRANCH, 1", "SAGA, 1", "RACE_WINNER, 1", "BRANCH, 2"})
-  void aBookingThatLosesARaceOfThreadsIsUndoneOrReported(CodePosition inside, int variant) {
-    rules = Rules.THREADS;
+  void aBookingThatLosesARaceInAStoredThreadsRunIsUndoneOrReported(
+      CodePosition inside, int variant) {
+    rules = OldRules.THREADS;
     Layout layout = new Layout(0, List.of(), List.of(inside), 0, variant);
     String winner =
         run(layout, context -> raceBookings(layout, context, Effect::withFinishOnCancel));
@@ -282,8 +282,8 @@ class CodePositionTest {
 
   @ParameterizedTest
   @CsvSource({"SAGA, 1", "MAIN, 0"})
-  void aTieBetweenThreadsIsReportedOnlyInASaga(CodePosition position, int warnings) {
-    rules = Rules.THREADS;
+  void aTieInAStoredThreadsRunIsReportedOnlyInASaga(CodePosition position, int warnings) {
+    rules = OldRules.THREADS;
     var _ =
         run(
             new Layout(0, List.of(), List.of(), 0, 0),
@@ -565,19 +565,20 @@ class CodePositionTest {
 
   private WorkflowType<String, String> type(
       List<CodePosition> position, Function<WorkflowContext, String> feature) {
-    return rules.type(
-        (context, _) -> {
-          context.onSignal(
-              "audit",
-              String.class,
-              _ -> {
-                if (rules != Rules.THREADS) {
-                  call(context, "audit", 2_000, new ArrayList<>()).call();
-                }
-              });
-          String result = CodePosition.runAt(position, context, () -> feature.apply(context));
-          return result + context.receive("end", String.class);
-        });
+    return RacingCluster.type(
+            (context, _) -> {
+              context.onSignal(
+                  "audit",
+                  String.class,
+                  _ -> {
+                    if (rules.cooperative()) {
+                      call(context, "audit", 2_000, new ArrayList<>()).call();
+                    }
+                  });
+              String result = CodePosition.runAt(position, context, () -> feature.apply(context));
+              return result + context.receive("end", String.class);
+            })
+        .withOldRules(rules);
   }
 
   private String run(Layout layout, Function<WorkflowContext, String> feature) {
@@ -586,7 +587,7 @@ class CodePositionTest {
   }
 
   private void start(Layout layout, WorkflowType<String, String> type) {
-    cluster = new RacingCluster(format, type);
+    cluster = new RacingCluster(type);
     cluster().start().nodes.advance(layout.auditAtMs);
     cluster().signal("audit", "");
     cluster().nodes.advance(2_500);

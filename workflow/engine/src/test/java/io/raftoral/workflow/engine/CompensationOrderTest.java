@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static io.raftoral.workflow.engine.RacingCluster.call;
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Delivery;
@@ -16,30 +17,23 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A compensation runs after the step that it undoes, or the run has a warning. */
-@ParameterizedClass
-@EnumSource(names = {"EDITION_2", "EDITION_3"})
 class CompensationOrderTest {
   private static final long CALL_MS = 1_500;
-
-  @Parameter Rules edition = Rules.EDITION_2;
 
   private final List<String> ledger = new ArrayList<>();
   private @Nullable RacingCluster cluster;
@@ -61,33 +55,34 @@ class CompensationOrderTest {
     LOST_RACE
   }
 
-  record Scenario(
-      boolean threads, Shape shape, Trigger trigger, Delivery delivery, boolean finishes) {}
+  record Scenario(Shape shape, Trigger trigger, Delivery delivery, boolean finishes) {}
 
   static List<Scenario> scenarios() {
     List<Scenario> scenarios = new ArrayList<>();
     for (Shape shape : Shape.values()) {
       for (Trigger trigger : Trigger.values()) {
-        for (boolean finishes : List.of(false, true)) {
-          scenarios.add(new Scenario(true, shape, trigger, Delivery.AT_LEAST_ONCE, finishes));
-          for (Delivery delivery : Delivery.values()) {
-            scenarios.add(new Scenario(false, shape, trigger, delivery, finishes));
-          }
+        for (Delivery delivery : Delivery.values()) {
+          scenarios.add(new Scenario(shape, trigger, delivery, false));
+          scenarios.add(new Scenario(shape, trigger, delivery, true));
         }
       }
     }
     return scenarios;
   }
 
-  private RacingCluster start(int format, long timeoutMs, WorkflowType<?, ?>... types) {
-    RacingCluster started = new RacingCluster(format, types);
+  static Stream<Scenario> atLeastOnceScenarios() {
+    return scenarios().stream().filter(scenario -> scenario.delivery() == Delivery.AT_LEAST_ONCE);
+  }
+
+  private RacingCluster start(long timeoutMs, WorkflowType<?, ?>... types) {
+    RacingCluster started = new RacingCluster(types);
     cluster = started;
     started.deployed.execute(new Request.Start("w", 0, "w", DeployedCluster.json("''"), timeoutMs));
     return started;
   }
 
   private RacingCluster start(WorkflowCode<String, String> code) {
-    return start(Format.NEWEST, Request.Start.NO_TIMEOUT, edition.type(code));
+    return start(Request.Start.NO_TIMEOUT, type(code));
   }
 
   /** A slow call that the bank books even if its caller is interrupted. */
@@ -158,7 +153,23 @@ class CompensationOrderTest {
   @ParameterizedTest
   @MethodSource("scenarios")
   void aRefundFollowsItsChargeOrIsReported(Scenario scenario) {
-    Rules rules = scenario.threads() ? Rules.THREADS : edition;
+    assertRefundFollowsOrIsReported(Rules.EDITION_3, scenario);
+  }
+
+  @ParameterizedTest
+  @MethodSource("atLeastOnceScenarios")
+  void aRefundFollowsItsChargeOrIsReportedInAStoredThreadsRun(Scenario scenario) {
+    assertRefundFollowsOrIsReported(Rules.THREADS, scenario);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRefundFollowsTheChargeOfAChildOrIsReportedInAStoredEdition2Run(Trigger trigger) {
+    assertRefundFollowsOrIsReported(
+        Rules.EDITION_2, new Scenario(Shape.IN_CHILD, trigger, Delivery.AT_LEAST_ONCE, true));
+  }
+
+  private void assertRefundFollowsOrIsReported(Rules rules, Scenario scenario) {
     var child = rules.type("child", (context, _) -> charge(context, scenario));
     var type =
         rules.type(
@@ -174,8 +185,7 @@ class CompensationOrderTest {
                   : order.call();
             });
     RacingCluster run =
-        start(
-            Format.NEWEST, scenario.trigger() == Trigger.RUN_TIMEOUT ? 1_000 : 60_000, type, child);
+        start(scenario.trigger() == Trigger.RUN_TIMEOUT ? 1_000 : 60_000, type, child);
     if (scenario.trigger() == Trigger.CANCELLATION) {
       run.cancel();
     }
@@ -220,30 +230,18 @@ class CompensationOrderTest {
   }
 
   @Test
-  void theOrderHoldsDuringAnUpgrade() {
-    var type =
-        edition.type(
-            (context, _) -> refundable(context, charge(context).withFinishOnCancel()::call));
-    RacingCluster run = start(Format.SIXTH, 60_000, type);
-    run.cancel();
-
-    assertThat(run.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(ledger).containsExactly("charge", "refund");
-  }
-
-  @Test
   void aRunTimeoutOutsideASagaLetsTheAttemptFinish() {
-    var type = edition.type((context, _) -> charge(context).withFinishOnCancel().call());
+    var type = type((context, _) -> charge(context).withFinishOnCancel().call());
 
-    start(Format.NEWEST, 1_000, type).assertResult("receipt");
+    start(1_000, type).assertResult("receipt");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"child", "signal", "poll"})
   void aHandlerThatStartsAfterTheDeadlineDoesNotKeepTheRunOpen(String step) {
-    var child = edition.type("child", (_, _) -> "");
+    var child = type("child", (_, _) -> "");
     var type =
-        edition.type(
+        type(
             (context, _) -> {
               context.onSignal(
                   "mail",
@@ -257,7 +255,7 @@ class CompensationOrderTest {
                   });
               return charge(context).withFinishOnCancel().call();
             });
-    RacingCluster run = start(Format.NEWEST, 100, type, child);
+    RacingCluster run = start(100, type, child);
     run.nodes.advance(200);
     run.signal("mail", "");
 
@@ -285,15 +283,12 @@ class CompensationOrderTest {
     assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "step charge failed");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.SIXTH, Format.SEVENTH})
-  void aNewOwnerReportsTheAttemptThatItsPredecessorBegan(int format) {
+  @Test
+  void aNewOwnerReportsTheAttemptThatItsPredecessorBegan() {
     RacingCluster run =
         start(
-            format,
             60_000,
-            edition.type(
-                (context, _) -> refundable(context, charge(context).withFinishOnCancel()::call)));
+            type((context, _) -> refundable(context, charge(context).withFinishOnCancel()::call)));
     run.cancel();
     run.nodes.elect(run.nodes.leader() % 3 + 1);
     var _ = run.finish();
@@ -327,12 +322,9 @@ class CompensationOrderTest {
     var _ = run.finish();
 
     String incomplete = RunWarning.COMPENSATION_INCOMPLETE;
-    // Edition 3 also reports that the compensation with the timeout may have taken effect.
+    // The compensation with the timeout may have taken effect.
     assertThat(run.warningKinds())
-        .isEqualTo(
-            edition == Rules.EDITION_3
-                ? List.of(incomplete, RunWarning.OUTCOME_UNKNOWN, incomplete)
-                : List.of(incomplete, incomplete));
+        .isEqualTo(List.of(incomplete, RunWarning.OUTCOME_UNKNOWN, incomplete));
     assertThat(run.warnings("w").toString()).contains("step failRecall", "step charge");
   }
 
@@ -360,21 +352,21 @@ class CompensationOrderTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aParentReportsTheUnsettledStepOfAFinishedChildUnlessTheChildHas(boolean terminated) {
-    var child = edition.type("child", (context, _) -> giveUpCharging(context));
+    var child = type("child", (context, _) -> giveUpCharging(context));
     var parent =
-        edition.type(
+        type(
             (context, _) ->
                 refundable(
                     context,
                     () -> call(context, ledger, context.startChild(child, "c", "").result())));
-    RacingCluster run = start(Format.NEWEST, 60_000, parent, child);
+    RacingCluster run = start(60_000, parent, child);
     if (terminated) {
       run.deployed.execute(new Request.Cancel("c", "terminate", "stop", true));
     }
     var _ = run.finish();
 
     assertThat(ledger).endsWith("refund", "charge");
-    if (edition == Rules.EDITION_3 && !terminated) {
+    if (!terminated) {
       assertOneWarning(run, "c", RunWarning.OUTCOME_UNKNOWN, "step charge");
       assertThat(run.warningKinds()).isEmpty();
     } else {
@@ -384,10 +376,9 @@ class CompensationOrderTest {
 
   @Test
   void aParentReportsAGrandchildThatOutlivesItsChild() {
-    var payment =
-        edition.type("payment", (context, _) -> charge(context).withFinishOnCancel().call());
+    var payment = type("payment", (context, _) -> charge(context).withFinishOnCancel().call());
     var child =
-        edition.type(
+        type(
             "child",
             (context, _) -> {
               var _ = context.startChild(payment, "g", "");
@@ -395,9 +386,9 @@ class CompensationOrderTest {
               throw new IllegalStateException("out of stock");
             });
     var parent =
-        edition.type(
+        type(
             (context, _) -> refundable(context, () -> context.startChild(child, "c", "").result()));
-    RacingCluster run = start(Format.NEWEST, 60_000, parent, child, payment);
+    RacingCluster run = start(60_000, parent, child, payment);
 
     var _ = run.finish();
     assertThat(ledger).containsExactly("refund", "charge");
@@ -467,12 +458,12 @@ class CompensationOrderTest {
   @Test
   void aTimeoutOutsideASagaReportsTheCleanupAndTheHandlerThatItEnds() {
     var type =
-        edition.type(
+        type(
             (context, _) -> {
               context.onSignal("mail", String.class, _ -> context.sleep(Duration.ofDays(1)));
               return context.shielded(() -> charge(context).call());
             });
-    RacingCluster run = start(Format.NEWEST, 1_000, type);
+    RacingCluster run = start(1_000, type);
     run.signal("mail", "");
 
     assertThat(run.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
@@ -483,11 +474,10 @@ class CompensationOrderTest {
   @ParameterizedTest
   @ValueSource(strings = {"shielded", "handler", "grandchild"})
   void aHandledTimeoutIsReportedWhereverItsRefundFollows(String place) {
-    var grandchild = edition.type("grandchild", (context, _) -> giveUpCharging(context));
-    var child =
-        edition.type("child", (context, _) -> context.startChild(grandchild, "g", "").result());
+    var grandchild = type("grandchild", (context, _) -> giveUpCharging(context));
+    var child = type("child", (context, _) -> context.startChild(grandchild, "g", "").result());
     var type =
-        edition.type(
+        type(
             (context, _) -> {
               if (place.equals("shielded")) {
                 return giveUpCharging(context)
@@ -505,14 +495,14 @@ class CompensationOrderTest {
                     return call(context, ledger, "fail");
                   });
             });
-    RacingCluster run = start(Format.NEWEST, 60_000, type, child, grandchild);
+    RacingCluster run = start(60_000, type, child, grandchild);
     if (place.equals("handler")) {
       run.signal("pay", "");
     }
     var _ = run.finish();
 
     assertThat(ledger).endsWith("refund", "charge");
-    String reporter = edition == Rules.EDITION_3 && place.equals("grandchild") ? "g" : "w";
+    String reporter = place.equals("grandchild") ? "g" : "w";
     assertOneWarning(run, reporter, RunWarning.OUTCOME_UNKNOWN, "step");
   }
 
@@ -550,11 +540,11 @@ class CompensationOrderTest {
   @ValueSource(booleans = {false, true})
   void aParentThatEndsItsChildByDefaultIsWarned(boolean cancels) {
     var child =
-        edition.type(
+        type(
             "child",
             (context, _) -> refundable(context, () -> context.receive("never", String.class)));
     var parent =
-        edition.type(
+        type(
             (context, _) -> {
               var _ =
                   cancels
@@ -563,29 +553,23 @@ class CompensationOrderTest {
               context.sleep(SECOND);
               return "done";
             });
-    RacingCluster run = start(Format.NEWEST, 60_000, parent, child);
+    RacingCluster run = start(60_000, parent, child);
     run.assertResult("done");
 
+    assertThat(ledger).containsExactly("refund");
     if (cancels) {
-      assertThat(ledger).containsExactly("refund");
       assertThat(run.warningKinds()).isEmpty();
     } else {
-      // Edition 3 cancels the child instead.
-      assertThat(ledger).isEqualTo(edition == Rules.EDITION_3 ? List.of("refund") : List.of());
-      assertOneWarning(
-          run,
-          "w",
-          edition == Rules.EDITION_3 ? RunWarning.CHILD_CANCELLED : RunWarning.CODE,
-          "REQUEST_CANCEL");
+
+      assertOneWarning(run, "w", RunWarning.CHILD_CANCELLED, "REQUEST_CANCEL");
     }
   }
 
   @ParameterizedTest
-  @CsvSource({"true, false", "false, false", "false, true"})
-  void cleanupThatASiblingsFailureAbandonsIsReported(boolean threads, boolean shielded) {
-    Rules rules = threads ? Rules.THREADS : edition;
+  @ValueSource(booleans = {false, true})
+  void cleanupThatASiblingsFailureAbandonsIsReported(boolean shielded) {
     var type =
-        rules.type(
+        type(
             (context, _) -> {
               Effect<String> release =
                   context
@@ -615,18 +599,16 @@ class CompensationOrderTest {
                   };
               return context.all(List.of(cleanup, sibling)).toString();
             });
-    RacingCluster run = start(Format.NEWEST, 60_000, type);
+    RacingCluster run = start(60_000, type);
     var _ = run.finish();
 
     if (shielded) {
       assertThat(ledger).containsExactly("fail", "release");
       assertThat(run.warningKinds()).isEmpty();
-    } else if (rules == Rules.EDITION_3) {
-      assertThat(ledger).containsExactly("fail");
-      assertThat(run.warningKinds()).containsExactly(RunWarning.OUTCOME_UNKNOWN, RunWarning.CODE);
     } else {
       assertThat(ledger).containsExactly("fail");
-      assertOneWarning(run, "w", RunWarning.CODE, "step release was not retried");
+      assertThat(run.warningKinds()).containsExactly(RunWarning.OUTCOME_UNKNOWN, RunWarning.CODE);
+      assertThat(run.warnings("w").getLast().message()).contains("step release was not retried");
     }
   }
 }

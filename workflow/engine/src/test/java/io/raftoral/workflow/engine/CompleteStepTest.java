@@ -16,7 +16,6 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -78,8 +77,8 @@ class CompleteStepTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void aSleepingRunContinuesWithTheResultUnderEveryScheduler(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void aSleepingRunContinuesWithTheResultAlsoIfItIsAStoredThreadsRun(Rules rules) {
     cluster.run(rules.type(this::order));
     cluster.racing.nodes.advance(90_000);
     assertThat(cluster.racing.nodes.engine(1).status().asleepRuns()).isOne();
@@ -121,8 +120,8 @@ class CompleteStepTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void anAmbiguousNameIsRefusedAndAPositionSelectsOneCall(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void anAmbiguousNameIsRefusedAndAPositionSelectsOneCallAlsoInAStoredThreadsRun(Rules rules) {
     cluster.run(
         rules.type(
             (context, _) ->
@@ -292,7 +291,6 @@ class CompleteStepTest {
   void aStepInAPausedQueueNeedsNoPermit() {
     cluster.racing =
         new RacingCluster(
-            Format.NEWEST,
             type(
                 (context, _) ->
                     context
@@ -333,13 +331,5 @@ class CompleteStepTest {
 
     cluster.racing.assertResult("by hand");
     assertThat(cluster.warnings()).isEmpty();
-  }
-
-  @Test
-  void aClusterOfAnOlderFormatRefusesTheRequest() {
-    cluster.run(Format.NINTH, type(this::order));
-
-    assertThatThrownBy(() -> cluster.client.completeStep("w", "charge", "by hand"))
-        .hasMessageContaining("release");
   }
 }

@@ -7,7 +7,6 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Schedule;
 import java.time.Duration;
@@ -35,8 +34,7 @@ class DefinitionCheckTest {
   }
 
   private static WorkflowType<?, String> report(Class<?> input) {
-    return WorkflowType.of("report", 1, input, String.class, (_, _) -> "")
-        .withOldRules(OldRules.EDITION_2);
+    return WorkflowType.of("report", 1, input, String.class, (_, _) -> "");
   }
 
   @ParameterizedTest

@@ -42,7 +42,8 @@ final class DeployedCluster {
         type ->
             type.code() instanceof CodeFingerprint.Written
                 ? CodeFingerprint.of(type.code())
-                : builds.computeIfAbsent(type.code().getClass(), lambda -> builds.size() + 1);
+                : builds.computeIfAbsent(
+                    SingleAttempts.unwrapped(type).getClass(), lambda -> builds.size() + 1);
     IntStream.rangeClosed(1, 3).forEach(node -> three.node(node).format = format);
     (owners == OwnersMode.EVERY_NODE ? three.share() : three).open();
     three.elect(1);

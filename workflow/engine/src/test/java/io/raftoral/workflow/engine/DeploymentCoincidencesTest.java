@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static io.raftoral.workflow.engine.RacingCluster.call;
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,6 +18,7 @@ import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
@@ -32,6 +34,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A deployment changes neither what past messages did nor what finished runs answer. */
@@ -39,17 +42,26 @@ class DeploymentCoincidencesTest {
   private final List<String> ledger = new ArrayList<>();
 
   private WorkflowType<String, String> withHandler(Consumer<WorkflowContext> handler) {
-    return Rules.EDITION_1.type(
+    return type(
         (context, _) -> {
           context.onSignal("claim", String.class, _ -> handler.accept(context));
           return context.receive("end", String.class);
         });
   }
 
-  @ParameterizedTest
-  @CsvSource({"5, 2", "6, 1"})
-  void aStepAddedToAHandlerIsNotExecutedForPastSignals(int format, int signals) {
-    RacingCluster cluster = new RacingCluster(format, withHandler(_ -> {})).start();
+  @Test
+  void aStepAddedToAHandlerIsNotExecutedForPastSignals() {
+    assertAddedStepBlocks(OldRules.NONE, 1);
+  }
+
+  /** Its journal does not mark the end of a handler, so only the next entry shows that. */
+  @Test
+  void aStepAddedToAHandlerIsNotExecutedForPastSignalsOfAStoredFormat5Run() {
+    assertAddedStepBlocks(OldRules.EDITION_1.inFormat(Format.FIFTH), 2);
+  }
+
+  private void assertAddedStepBlocks(OldRules rules, int signals) {
+    RacingCluster cluster = RacingCluster.running(withHandler(_ -> {}).withOldRules(rules));
     IntStream.range(0, signals).forEach(_ -> cluster.signal("claim", ""));
     cluster.deployed.deploy(withHandler(context -> call(context, ledger, "pay")));
     cluster.signal("end", "");
@@ -78,7 +90,7 @@ class DeploymentCoincidencesTest {
       text = changed;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void audit() {}
   }
 
@@ -108,7 +120,7 @@ class DeploymentCoincidencesTest {
       views++;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void audit() {}
   }
 
@@ -136,37 +148,13 @@ class DeploymentCoincidencesTest {
       text = changed;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void audit() {}
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
-  static class InEdition2 {
-    private String text = "";
-    @Replicated private int views;
-    private String note = "";
-
-    public String run(String input) {
-      text = "draft";
-      views = 1;
-      note = "none";
-      String before = text;
-      audit();
-      Workflow.sleep(Duration.ofSeconds(25));
-      return before + " " + text + " " + views + " " + note;
-    }
-
-    @Signal
-    public void edit(String changed) {
-      text = changed;
-    }
-
-    @SideEffect
-    void audit() {}
-  }
-
-  private static RacingCluster startWithEdit(int format, Class<?> workflow) {
-    RacingCluster cluster = new RacingCluster(format, DeployedCluster.build(workflow));
+  private static RacingCluster startWithEdit(OldRules rules) {
+    RacingCluster cluster =
+        new RacingCluster(DeployedCluster.build(Document.class).withOldRules(rules));
     cluster.deployed.execute(
         new Request.StartAgain(
             new Request.Start("w", 0, "w", DeployedCluster.json("''")),
@@ -178,43 +166,43 @@ class DeploymentCoincidencesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {WithNewHandler.class, WithFirstStep.class, InEdition2.class})
-  void aStartMessageStaysWhereItWasHandled(Class<?> changed) {
+  @ValueSource(classes = {WithNewHandler.class, WithFirstStep.class, Document.class})
+  void aStartMessageOfAStoredEdition1RunStaysWhereItWasHandled(Class<?> changed) {
     for (int format : List.of(Format.FIFTH, Format.SIXTH)) {
-      RacingCluster cluster = startWithEdit(format, Document.class);
+      RacingCluster cluster = startWithEdit(OldRules.EDITION_1.inFormat(format));
       cluster.deployed.deploy(DeployedCluster.build(changed));
       cluster.assertResult("final final 1 none");
     }
   }
 
   @Test
-  void edition2SeesTheChangeThatItsStartMessageMakes() {
-    RacingCluster cluster = startWithEdit(Format.NEWEST, InEdition2.class);
+  void aStartMessageIsHandledAtTheFirstStep() {
+    RacingCluster cluster = startWithEdit(OldRules.NONE);
     cluster.nodes.advance(20_000);
     cluster.assertResult("draft final 1 none");
   }
 
-  /** Returns which edition's cancellation rule applies. */
-  private String probeEdition(WorkflowContext context, String input) {
+  /** Returns whether a caught cancellation lasts. */
+  private String probeCancellation(WorkflowContext context, String input) {
     try {
       context.all(List.<Callable<String>>of(() -> context.receive("continue", String.class)));
       return context.continueAsNew("");
     } catch (WorkflowCancelledException _) {
       try {
         context.sleep(SECOND);
-        return "1";
+        return "once";
       } catch (WorkflowCancelledException _) {
-        return "2";
+        return "lasting";
       }
     }
   }
 
   @ParameterizedTest
-  @CsvSource({"5, THREADS", "5, EDITION_1", "6, THREADS", "6, EDITION_1"})
-  void aTypeWithOpenRunsMovesToEdition2(int format, Rules before) {
-    RacingCluster cluster = new RacingCluster(format, before.type(this::probeEdition)).start();
+  @EnumSource(names = {"THREADS", "EDITION_1"})
+  void storedEdition1RunsKeepTheirRulesUntilTheyContinueAsNew(Rules before) {
+    RacingCluster cluster = RacingCluster.running(before.type(this::probeCancellation));
     DeployedCluster deployed = cluster.deployed;
-    WorkflowType<String, String> after = Rules.EDITION_2.type(this::probeEdition);
+    WorkflowType<String, String> after = type(this::probeCancellation);
     deployed.start("open", "''");
     deployed.deployTo(1, after);
     deployed.start("during", "''");
@@ -224,13 +212,13 @@ class DeploymentCoincidencesTest {
     cluster.signal("continue", "");
     List<String> ids = List.of("open", "during", "after", "w");
     ids.forEach(id -> cluster.propose(new Request.Cancel(id, "cancel", "", false)));
-    cluster.assertResult("2");
+    cluster.assertResult("lasting");
     assertThat(ids)
         .map(id -> deployed.describe(id).result())
-        .containsExactly("\"1\"", "\"1\"", "\"2\"", "\"2\"");
+        .containsExactly("\"once\"", "\"once\"", "\"lasting\"", "\"lasting\"");
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Shipment {
     private String status = "paid";
 
@@ -245,11 +233,11 @@ class DeploymentCoincidencesTest {
       return status;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void mail() {}
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class WithMail {
     private String status = "paid";
 
@@ -265,11 +253,11 @@ class DeploymentCoincidencesTest {
       return status;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void mail() {}
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class WithGuardedMail {
     private String status = "paid";
 
@@ -287,7 +275,7 @@ class DeploymentCoincidencesTest {
       return status;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void mail() {}
   }
 
@@ -321,7 +309,7 @@ class DeploymentCoincidencesTest {
         .hasMessageContaining("effect mail");
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class LargeResult {
     private String status = "paid";
 
@@ -341,7 +329,7 @@ class DeploymentCoincidencesTest {
   @CsvSource({"10000, COMPLETED, 2000", "2000, FAILED, 10000"})
   void aFinishedRunAnswersAfterThePayloadLimitChanges(int before, RunStatus status, int after) {
     WorkflowType<?, ?> type = DeployedCluster.build(LargeResult.class);
-    RacingCluster cluster = new RacingCluster(Format.NEWEST, type);
+    RacingCluster cluster = new RacingCluster(type);
     deployWithPayloadLimit(cluster, type, before);
     assertThat(cluster.start().finish().summary().status()).isEqualTo(status);
 
@@ -395,7 +383,7 @@ class DeploymentCoincidencesTest {
     assertThat(statusAfterDeploying(Stages.class, StagesWithSleep.class)).isEqualTo("\"shipped\"");
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Reminders {
     @Replicated private boolean stopped;
 
@@ -420,7 +408,7 @@ class DeploymentCoincidencesTest {
   }
 
   @Test
-  void edition2IsCooperativeWhateverItsCodeReads() {
+  void aBranchSeesTheFieldThatAHandlerAssigns() {
     RacingCluster cluster = RacingCluster.running(DeployedCluster.build(Reminders.class));
     cluster.signal("stop", "");
     cluster.assertResult("mails 1");
@@ -439,10 +427,10 @@ class DeploymentCoincidencesTest {
   void awaitingTheHandlersCanBeAddedWithoutAMarker() {
     RacingCluster cluster =
         RacingCluster.running(
-            Rules.EDITION_1.type(
+            type(
                 (context, _) -> call(context, ledger, "a") + context.receive("end", String.class)));
     cluster.deployed.deploy(
-        Rules.EDITION_1.type(
+        type(
             (context, _) -> {
               context.await(context::handlersFinished);
               return call(context, ledger, "a") + context.receive("end", String.class);
@@ -451,7 +439,7 @@ class DeploymentCoincidencesTest {
     cluster.assertResult("ab");
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class WritesField {
     private String id = "none";
 
@@ -460,20 +448,20 @@ class DeploymentCoincidencesTest {
       return id;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String authorize() {
       id = "p1";
       return id;
     }
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class ReturnsId {
     public String run(String input) {
       return authorize();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String authorize() {
       return "p2";
     }

@@ -4,38 +4,34 @@ import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
 /** The order of timers and messages that are due at the same time. */
 class DueEventsTest {
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void aTimerTakesTheMessageForWhichAnEarlierTimerWaits(int edition) {
+  @Test
+  void aTimerTakesTheMessageForWhichAnEarlierTimerWaits() {
     RacingCluster cluster =
         RacingCluster.running(
             WorkflowType.<String, String>of(
-                    "w",
-                    1,
-                    String.class,
-                    String.class,
-                    (context, _) -> {
-                      List<String> events = new ArrayList<>();
-                      context.onSignal("add", String.class, events::add);
-                      context.onSignal(
-                          "remind",
-                          String.class,
-                          _ -> {
-                            context.sleep(SECOND);
-                            events.add("reminder");
-                          });
-                      context.sleep(SECOND.multipliedBy(2));
-                      return String.join(" ", events);
-                    })
-                .withOldRules(OldRules.ofEdition(edition)));
+                "w",
+                1,
+                String.class,
+                String.class,
+                (context, _) -> {
+                  List<String> events = new ArrayList<>();
+                  context.onSignal("add", String.class, events::add);
+                  context.onSignal(
+                      "remind",
+                      String.class,
+                      _ -> {
+                        context.sleep(SECOND);
+                        events.add("reminder");
+                      });
+                  context.sleep(SECOND.multipliedBy(2));
+                  return String.join(" ", events);
+                }));
     cluster.signal("remind", "");
     cluster.proposeSignal("add", "a");
     cluster.commitOnce();

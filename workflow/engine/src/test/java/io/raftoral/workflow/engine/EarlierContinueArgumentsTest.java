@@ -6,13 +6,14 @@ import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class EarlierContinueArgumentsTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Rounds {
     public int run(int round, int last) {
       try {
@@ -27,12 +28,11 @@ class EarlierContinueArgumentsTest {
 
   @ParameterizedTest
   @CsvSource({"7,-1", "8,2"})
-  void aRunKeepsTheBehaviourOfItsFormat(int format, String result) {
-    TestCluster cluster = TestCluster.unopened(1, config -> config, WorkflowType.of(Rounds.class));
-    cluster.node(1).format = format;
-    cluster.open().elect(1);
-    cluster.settle();
-    cluster.announceAll();
+  void aStoredRunKeepsTheBehaviourOfItsFormat(int format, String result) {
+    TestCluster cluster =
+        TestCluster.of(
+            1, WorkflowType.of(Rounds.class).withOldRules(OldRules.EDITION_2.inFormat(format)));
+    cluster.elect(1);
     cluster.advance(3_000);
 
     var _ =

@@ -265,6 +265,7 @@ class EffectAttemptsTest {
                               }
                               return name;
                             })
+                        .withTimeout(Duration.ofHours(1))
                         .withRetry(attempts(2))
                         .call();
                   }

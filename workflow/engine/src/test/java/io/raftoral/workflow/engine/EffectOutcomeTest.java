@@ -223,6 +223,7 @@ class EffectOutcomeTest {
                             }
                             return call.progress().last(Integer.class).orElseThrow();
                           })
+                      .withTimeout(Duration.ofHours(1))
                       .call());
       TestCluster cluster = TestCluster.of(nodes, type);
       currentCluster.set(cluster);

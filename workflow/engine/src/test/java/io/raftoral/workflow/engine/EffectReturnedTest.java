@@ -11,13 +11,13 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
 /** An effect whose body has returned is never retried, even if its result cannot be stored. */
 class EffectReturnedTest {
@@ -45,7 +45,8 @@ class EffectReturnedTest {
     }
   }
 
-  private <T> TestCluster runWithFailover(int format, T value, UnaryOperator<Effect<T>> options) {
+  private <T> TestCluster runWithFailover(
+      OldRules rules, T value, UnaryOperator<Effect<T>> options) {
     WorkflowType<String, String> type =
         WorkflowType.of(
             "t",
@@ -58,13 +59,15 @@ class EffectReturnedTest {
               try {
                 return options
                     .apply(
-                        context.<T>sideEffect(
-                            "charge",
-                            outcome,
-                            call -> {
-                              currentCluster.get().world.call(call);
-                              return value;
-                            }))
+                        context
+                            .<T>sideEffect(
+                                "charge",
+                                outcome,
+                                call -> {
+                                  currentCluster.get().world.call(call);
+                                  return value;
+                                })
+                            .withTimeout(Duration.ofHours(1)))
                     .call()
                     .toString();
               } catch (RaftoralException failed) {
@@ -74,14 +77,11 @@ class EffectReturnedTest {
                         : "");
               }
             });
-    TestCluster cluster = TestCluster.unopened(3, config -> config, type);
-    for (int node = 1; node <= 3; node++) {
-      cluster.node(node).format = format;
-    }
-    currentCluster.set(cluster.open());
+    TestCluster cluster = TestCluster.of(3, type.withOldRules(rules));
+    currentCluster.set(cluster);
     cluster.elect(1);
     cluster.settle();
-    cluster.announceAll();
+
     if (value.equals(LATE)) {
       cluster.world.block();
     }
@@ -103,44 +103,51 @@ class EffectReturnedTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void anOversizedResultIsNotRetried(int format) {
+  @Test
+  void anOversizedResultIsNotRetried() {
     assertExecutedOnce(
-        runWithFailover(format, "x".repeat(2 << 20), effect -> effect.withRetry(FIVE_ATTEMPTS)),
+        runWithFailover(
+            OldRules.NONE, "x".repeat(2 << 20), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         LimitExceededException.class);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void aNonSerializableResultIsNotRetried(int format) {
+  @Test
+  void anOversizedResultOfAStoredFormat1RunIsNotRetried() {
     assertExecutedOnce(
-        runWithFailover(format, new Receipt("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
+        runWithFailover(
+            OldRules.THREADS.inFormat(Format.FIRST),
+            "x".repeat(2 << 20),
+            effect -> effect.withRetry(FIVE_ATTEMPTS)),
+        LimitExceededException.class);
+  }
+
+  @Test
+  void aNonSerializableResultIsNotRetried() {
+    assertExecutedOnce(
+        runWithFailover(OldRules.NONE, new Receipt("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         PayloadException.class);
     assertExecutedOnce(
-        runWithFailover(format, new Broken("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
+        runWithFailover(OldRules.NONE, new Broken("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         SideEffectFailedException.class);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void aSerializationFailureNeverCountsAsNotExecuted(int format) {
+  @Test
+  void aSerializationFailureNeverCountsAsNotExecuted() {
     RetryPolicy retryAnyException = FIVE_ATTEMPTS.notExecutedOn(List.of(RuntimeException.class));
     assertExecutedOnce(
         runWithFailover(
-            format,
+            OldRules.NONE,
             new Receipt("7"),
             effect -> effect.withRetry(retryAnyException).withDelivery(Delivery.AT_MOST_ONCE)),
         PayloadException.class);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void aVerifiedResultThatCannotBeStoredIsNotRetried(int format) {
+  @Test
+  void aVerifiedResultThatCannotBeStoredIsNotRetried() {
     RetryPolicy retryAnyException = FIVE_ATTEMPTS.notExecutedOn(List.of(RuntimeException.class));
     TestCluster cluster =
         runWithFailover(
-            format,
+            OldRules.NONE,
             LATE,
             effect ->
                 effect

@@ -8,6 +8,7 @@ import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -26,7 +27,8 @@ class EffectWritesTest {
     public String paymentId = "none";
   }
 
-  abstract static class Payment {
+  @DistributedWorkflow
+  static class Payment {
     private final List<String> ledger;
     private final Order order = new Order();
     private String id = "none";
@@ -46,7 +48,7 @@ class EffectWritesTest {
       return "paid";
     }
 
-    @SideEffect(retry = @Retry(attempts = 3))
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 3))
     void authorize(String how, Order target) {
       ledger.add("authorize");
       switch (how) {
@@ -57,39 +59,25 @@ class EffectWritesTest {
     }
 
     @AllowNondeterminism(reason = "only logged", rules = "replicated")
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void count() {
       id += ".";
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void save() {
       REPOSITORY.accept(order);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void capture(Order target) {
       ledger.add("capture " + id + target.paymentId);
     }
   }
 
-  @DistributedWorkflow(edition = 1)
-  static class First extends Payment {
-    First(List<String> ledger) {
-      super(ledger);
-    }
-  }
-
-  @DistributedWorkflow(edition = 2)
-  static class Second extends Payment {
-    Second(List<String> ledger) {
-      super(ledger);
-    }
-  }
-
   @Test
-  void registrationRejectsTheWritesInEditionTwo() {
-    assertThatThrownBy(() -> WorkflowType.of(Second.class, ledger))
+  void registrationRejectsTheWrites() {
+    assertThatThrownBy(() -> WorkflowType.of(Payment.class, ledger))
         .hasMessageContainingAll("changes field id", "paymentId");
   }
 
@@ -99,9 +87,9 @@ class EffectWritesTest {
     "argument, changed its argument",
     "service, changed field order"
   })
-  void aWriteBlocksAnEditionTwoRunAlsoAfterAFailover(String how, String message) {
-    DeployedCluster cluster = start(Second.class, how);
-    cluster.deploy(DeployedCluster.build(Second.class, ledger));
+  void aWriteBlocksTheRunAlsoAfterAFailover(String how, String message) {
+    DeployedCluster cluster = start(OldRules.NONE, how);
+    cluster.deploy(DeployedCluster.build(Payment.class, ledger));
 
     assertThat(ledger).containsExactly("authorize");
     assertThat(cluster.problems("a")).anyMatch(each -> each.contains(message));
@@ -109,12 +97,12 @@ class EffectWritesTest {
 
   @Test
   void transientFieldsAndSuppressedWritesDoNotBlock() {
-    assertThat(start(Second.class, "cache").describe("a").result()).isEqualTo("\"paid\"");
+    assertThat(start(OldRules.NONE, "cache").describe("a").result()).isEqualTo("\"paid\"");
   }
 
   @Test
-  void anEditionOneRunContinues() {
-    assertThat(start(First.class, "field").describe("a").result()).isEqualTo("\"paid\"");
+  void aStoredEdition1RunContinues() {
+    assertThat(start(OldRules.EDITION_1, "field").describe("a").result()).isEqualTo("\"paid\"");
   }
 
   public static class Settings {
@@ -122,14 +110,14 @@ class EffectWritesTest {
   }
 
   static class Gateway {
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int send(Settings settings, Runnable meanwhile) {
       meanwhile.run();
       return settings.rate;
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Configured {
     private final Settings settings;
     private final Runnable refresh;
@@ -143,7 +131,7 @@ class EffectWritesTest {
       return quote(settings) + new Gateway().send(settings, refresh);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int quote(Settings current) {
       refresh.run();
       return current.rate;
@@ -163,9 +151,11 @@ class EffectWritesTest {
     assertThat(cluster.describe("a").result()).isEqualTo("3");
   }
 
-  private DeployedCluster start(Class<?> workflow, String how) {
+  private DeployedCluster start(OldRules rules, String how) {
     DeployedCluster cluster =
-        new DeployedCluster(OwnersMode.EVERY_NODE, DeployedCluster.build(workflow, ledger));
+        new DeployedCluster(
+            OwnersMode.EVERY_NODE,
+            DeployedCluster.build(Payment.class, ledger).withOldRules(rules));
     cluster.start("a", "'" + how + "'");
     return cluster;
   }

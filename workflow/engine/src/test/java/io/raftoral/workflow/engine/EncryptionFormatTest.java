@@ -8,7 +8,6 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.payload.Envelopes;
@@ -101,13 +100,12 @@ class EncryptionFormatTest {
 
   private static TestCluster withAFailingQuery(Envelopes envelopes) {
     var type =
-        TYPE.withOldRules(OldRules.EDITION_2)
-            .withQuery(
-                "fail",
-                String.class,
-                (_, _) -> {
-                  throw new IllegalStateException("no such item");
-                });
+        TYPE.withQuery(
+            "fail",
+            String.class,
+            (_, _) -> {
+              throw new IllegalStateException("no such item");
+            });
     TestCluster cluster = TestCluster.of(3, config -> config.withEnvelopes(envelopes), type);
     cluster.elect(1);
     cluster.settle();

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static io.raftoral.workflow.engine.RacingCluster.call;
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RefusedException;
@@ -9,6 +10,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -40,10 +42,9 @@ class EndOfRunMessagesTest {
     return "done";
   }
 
-  @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aSignalThatOvertakesTheIdleTimeoutIsProcessed(Rules rules) {
-    RacingCluster cluster = RacingCluster.running(rules.type(this::idleLoop));
+  @Test
+  void aSignalThatOvertakesTheIdleTimeoutIsProcessed() {
+    RacingCluster cluster = RacingCluster.running(type(this::idleLoop));
     cluster.proposeSignal("add", "a");
     cluster.runAhead(1_000);
     cluster.assertResult("done");
@@ -52,8 +53,8 @@ class EndOfRunMessagesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void theNextOwnerProcessesTheSignal(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void theNextOwnerProcessesTheSignalAlsoInAStoredThreadsRun(Rules rules) {
     RacingCluster cluster = RacingCluster.running(rules.type(this::idleLoop));
     cluster.proposeSignal("add", "a");
     cluster.runAhead(1_000);
@@ -79,7 +80,7 @@ class EndOfRunMessagesTest {
                 return receipt;
               });
         };
-    RacingCluster cluster = RacingCluster.running(Rules.EDITION_2.type(code));
+    RacingCluster cluster = RacingCluster.running(type(code));
     cluster.proposeSignal("go", "");
     cluster.commitOnce();
     cluster.runAhead(0);
@@ -106,21 +107,21 @@ class EndOfRunMessagesTest {
   }
 
   @Test
-  void aRunOfFormat5StillMissesThatSignal() {
+  void aStoredFormat5RunMissesASignalThatOvertakesTheIdleTimeout() {
     RacingCluster cluster =
-        new RacingCluster(Format.FIFTH, Rules.EDITION_1.type(this::idleLoop)).start();
+        RacingCluster.running(
+            type(this::idleLoop).withOldRules(OldRules.EDITION_1.inFormat(Format.FIFTH)));
     cluster.proposeSignal("add", "a");
     cluster.runAhead(1_000);
     cluster.assertResult("done");
     assertThat(ledger).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aSignalThatOvertakesTheLastEffectDoesNotRepeatIt(Rules rules) {
+  @Test
+  void aSignalThatOvertakesTheLastEffectDoesNotRepeatIt() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   Queue<String> work = work(context);
                   context.await(() -> !work.isEmpty());
@@ -142,8 +143,8 @@ class EndOfRunMessagesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aTimedReceiveGetsASignalThatOvertakesTheFailure(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void aTimedReceiveGetsASignalThatOvertakesTheFailureAlsoInAStoredThreadsRun(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type((context, _) -> context.receive("add", String.class, SECOND).orElseThrow()));
@@ -152,12 +153,11 @@ class EndOfRunMessagesTest {
     cluster.assertResult("a");
   }
 
-  @ParameterizedTest
-  @EnumSource(Rules.class)
-  void anEmptyPollIsRepeated(Rules rules) {
+  @Test
+  void anEmptyPollIsRepeated() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   context.sleep(SECOND);
                   return context.poll("add", String.class).orElse("none");
@@ -167,12 +167,11 @@ class EndOfRunMessagesTest {
     cluster.assertResult("a");
   }
 
-  @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aFailingRunRepeatsItsPollWhileAHandlersMessageIsPending(Rules rules) {
+  @Test
+  void aFailingRunRepeatsItsPollWhileAHandlersMessageIsPending() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   context.sleep(SECOND);
                   var _ = work(context);
@@ -185,8 +184,8 @@ class EndOfRunMessagesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aSignalBehindTheAwaitedOneIsHandled(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_1", "EDITION_3"})
+  void aSignalBehindTheAwaitedOneIsHandledButLateInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -202,12 +201,11 @@ class EndOfRunMessagesTest {
         .isEqualTo(rules.includeEdition2() ? List.of() : List.of(RunWarning.LATE_MESSAGE));
   }
 
-  @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aSteadyStreamDoesNotKeepTheRunOpen(Rules rules) {
+  @Test
+  void aSteadyStreamDoesNotKeepTheRunOpen() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   var _ = work(context);
                   context.sleep(SECOND);
@@ -223,10 +221,9 @@ class EndOfRunMessagesTest {
     assertThat(cluster.warningKinds()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aSignalThatNothingReceivesIsReported(Rules rules) {
-    RacingCluster cluster = RacingCluster.running(rules.type(this::idleLoop));
+  @Test
+  void aSignalThatNothingReceivesIsReported() {
+    RacingCluster cluster = RacingCluster.running(type(this::idleLoop));
     cluster.proposeSignal("other", "a");
     cluster.runAhead(1_000);
     cluster.assertResult("done");
@@ -234,8 +231,8 @@ class EndOfRunMessagesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
-  void handlersAreNotFinishedWhileSignalsAreQueued(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void handlersAreNotFinishedWhileSignalsAreQueuedAlsoInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -252,8 +249,8 @@ class EndOfRunMessagesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
-  void onlyEdition2WaitsForASleepingHandler(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void aRunWaitsForASleepingHandlerUnlessItIsAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -274,12 +271,11 @@ class EndOfRunMessagesTest {
     assertThat(cluster.warningKinds()).hasSize(rules.includeEdition2() ? 0 : 1);
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void aHandlerThatAwaitsTheMainCodeDoesNotKeepTheRunOpen(Rules rules) {
+  @Test
+  void aHandlerThatAwaitsTheMainCodeDoesNotKeepTheRunOpen() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   context.onSignal(
                       "add",
@@ -296,12 +292,11 @@ class EndOfRunMessagesTest {
     assertThat(cluster.warningKinds()).containsExactly(RunWarning.UNHANDLED_MESSAGE);
   }
 
-  @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aSignalDoesNotBypassTheValidatorOfAnUpdate(Rules rules) {
+  @Test
+  void aSignalDoesNotBypassTheValidatorOfAnUpdate() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   List<String> accepted = new ArrayList<>();
                   context.<String, Boolean>onUpdate(
@@ -324,8 +319,8 @@ class EndOfRunMessagesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
-  void aSenderLearnsThatItsTargetHasJustEnded(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void aSenderLearnsThatItsTargetHasJustEndedOrIsWarnedInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -349,12 +344,11 @@ class EndOfRunMessagesTest {
         .isEqualTo(rules.includeEdition2() ? List.of() : List.of(RunWarning.UNDELIVERED_MESSAGE));
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
-  void aLoopInABranchProcessesTheSignalToo(Rules rules) {
+  @Test
+  void aLoopInABranchProcessesTheSignalToo() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   Queue<String> work = work(context);
                   Callable<String> loop =
@@ -376,7 +370,7 @@ class EndOfRunMessagesTest {
   void checksOfTheInboxDoNotCountAsJournalLength() {
     RacingCluster cluster =
         RacingCluster.running(
-            Rules.EDITION_1.type(
+            type(
                 (context, _) -> {
                   Queue<String> work = work(context);
                   context.await(() -> context.handlersFinished() && work.size() == 3);
@@ -386,13 +380,11 @@ class EndOfRunMessagesTest {
     cluster.assertResult("length 3");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void aRunThatOnlyPollsStillRunsItsHandlers(Rules rules) {
+  @Test
+  void aRunThatOnlyPollsStillRunsItsHandlers() {
     RacingCluster cluster =
         new RacingCluster(
-            Format.NEWEST,
-            rules.type(
+            type(
                 (context, _) -> {
                   context.onSignal("add", String.class, each -> call(context, ledger, each));
                   return context.poll("other", String.class).orElse("none");
@@ -403,12 +395,11 @@ class EndOfRunMessagesTest {
     assertThat(ledger).containsExactly("a");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void anOuterLoopCatchesASignalDuringAClosingEffect(Rules rules) {
+  @Test
+  void anOuterLoopCatchesASignalDuringAClosingEffect() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   Queue<String> work = work(context);
                   do {

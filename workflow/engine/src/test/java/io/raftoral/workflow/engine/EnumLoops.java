@@ -5,12 +5,12 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.classfile.ClassFile;
 import java.lang.reflect.AccessFlag;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;
@@ -73,8 +73,7 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
 
   private static final WorkflowType<String, Found> CHILD =
       WorkflowType.of(
-              "child", 1, String.class, Found.class, (_, _) -> new Found(Set.of(Returned.values())))
-          .withOldRules(OldRules.EDITION_2);
+          "child", 1, String.class, Found.class, (_, _) -> new Found(Set.of(Returned.values())));
 
   private final Map<String, String> shipped;
 
@@ -97,6 +96,7 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
           case "result" ->
               context
                   .sideEffect("load", new TypeRef<Set<Loaded>>() {}, _ -> Set.of(Loaded.values()))
+                  .withTimeout(Duration.ofHours(1))
                   .call();
           case "signal" -> context.receive("zones", new TypeRef<Set<Sent>>() {});
           case "child" -> context.startChild(CHILD, "finder", "").result().all();
@@ -121,6 +121,7 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
     for (Enum<?> each : constants) {
       context
           .sideEffect("ship", String.class, _ -> shipped.merge(id, each.name(), String::concat))
+          .withTimeout(Duration.ofHours(1))
           .call();
       if (++count == 2) {
         context.receive("go", String.class);
@@ -134,9 +135,7 @@ public final class EnumLoops implements WorkflowCode<EnumLoops.Order, String> {
 
   public static WorkflowType<?, ?>[] types(Map<String, String> shipped) {
     return new WorkflowType<?, ?>[] {
-      WorkflowType.of("w", 1, Order.class, String.class, new EnumLoops(shipped))
-          .withOldRules(OldRules.EDITION_2),
-      CHILD
+      WorkflowType.of("w", 1, Order.class, String.class, new EnumLoops(shipped)), CHILD
     };
   }
 

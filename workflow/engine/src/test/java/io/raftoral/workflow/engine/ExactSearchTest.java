@@ -41,6 +41,7 @@ class ExactSearchTest {
                           _ -> {
                             throw new IllegalStateException("down");
                           })
+                      .withTimeout(Duration.ofHours(1))
                       .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(30)))
                       .call();
                 }

@@ -8,15 +8,13 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A request that names an expected run does not affect a run that has replaced it. */
 class ExpectedRunTest {
@@ -35,6 +33,7 @@ class ExpectedRunTest {
             var _ =
                 context
                     .sideEffect("charge", Integer.class, effect -> charges.incrementAndGet())
+                    .withTimeout(Duration.ofHours(1))
                     .call();
             return switch (context.receive("word", String.class)) {
               case "fail" -> throw new IllegalStateException("a bug");
@@ -191,27 +190,6 @@ class ExpectedRunTest {
     cluster.settle();
     assertThat(execute(cluster, signalRequest("continue", firstRun))).isCompleted();
     assertReplaced(execute(cluster, terminateRequest(currentRun(cluster) + 1)));
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {Format.FIRST, Format.SECOND})
-  void anExpectedRunIsRejectedWhileAMemberLacksSupport(int format) {
-    TestCluster cluster = TestCluster.unopened(3, config -> config, order);
-    cluster.node(3).format = format;
-    cluster.open();
-    cluster.elect(1);
-    cluster.settle();
-    cluster.announceAll();
-    cluster.submit("order", "w", "\"\"");
-    cluster.settle();
-
-    assertThatThrownBy(execute(cluster, terminateRequest(currentRun(cluster)))::join)
-        .cause()
-        .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
-        .hasMessageContaining(
-            "for a specific run (1) needs every member of the cluster to run a newer release, which is missing on n3");
-    assertThat(execute(cluster, terminateRequest(Request.Command.ANY_RUN))).isCompleted();
   }
 
   @Test

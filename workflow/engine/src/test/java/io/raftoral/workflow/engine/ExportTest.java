@@ -11,7 +11,6 @@ import io.raftoral.workflow.Replayer;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.export.Exports;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +49,11 @@ class ExportTest {
           }
           var done = context.replicated("done", Integer.class, 0);
           for (int i = 0; i < steps; i++) {
-            var _ = context.sideEffect(step, String.class, _ -> "x".repeat(100_000)).call();
+            var _ =
+                context
+                    .sideEffect(step, String.class, _ -> "x".repeat(100_000))
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
             done.set(i + 1);
           }
           return steps;
@@ -296,21 +299,6 @@ class ExportTest {
     cluster.announceAll();
     assertKeptAfterRetention(0);
     assertThat(exported).containsExactly("old");
-  }
-
-  @Test
-  void runsThatFinishDuringAnUpgradeAreExportedAfterIt() {
-    cluster.node(3).format = Format.FOURTH;
-    start();
-    finish("a", "b");
-    assertKeptAfterRetention(2);
-    assertThat(problems()).contains("until every member runs release 0.5.0");
-
-    cluster.node(3).format = Format.NEWEST;
-    redeploy(3, Map.of("db", this::store));
-    cluster.announceAll();
-    assertKeptAfterRetention(0);
-    assertThat(exported).containsExactly("a", "b");
   }
 
   @Test

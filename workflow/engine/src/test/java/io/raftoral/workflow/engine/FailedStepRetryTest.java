@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +15,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.Format;
@@ -51,8 +53,8 @@ class FailedStepRetryTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void theKeySurvivesSeveralRetriesAndFailovers(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_2", "EDITION_3"})
+  void theKeySurvivesSeveralRetriesAndFailoversAlsoInAStoredRun(Rules rules) {
     var type = rules.type(this::checkout);
     cluster.run(type);
     assertRefused("ship", "it ended with effect charge");
@@ -73,10 +75,9 @@ class FailedStepRetryTest {
     assertThat(cluster.warnings()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void anOrdinaryRestartWarnsAndGivesANewKeyEvenAfterARetry(Rules rules) {
-    cluster.run(rules.type(this::checkout));
+  @Test
+  void anOrdinaryRestartWarnsAndGivesANewKeyEvenAfterARetry() {
+    cluster.run(type(this::checkout));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
@@ -90,7 +91,7 @@ class FailedStepRetryTest {
   @Test
   void aRestartWarnsAboutACancelledStepThatAnEarlierOwnerMayHaveBegun() {
     var type =
-        Rules.EDITION_2.type(
+        type(
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -111,7 +112,7 @@ class FailedStepRetryTest {
   @Test
   void aRestartWarnsAboutACompensationWhoseCodeFailedBetweenItsSteps() {
     cluster.run(
-        Rules.EDITION_2.type(
+        type(
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -130,12 +131,11 @@ class FailedStepRetryTest {
         .contains("compensation-incomplete");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void otherIterationsAndContinuationsHaveTheirOwnKeys(Rules rules) {
+  @Test
+  void otherIterationsAndContinuationsHaveTheirOwnKeys() {
     cluster.down.clear();
     cluster.run(
-        rules.type(
+        type(
             (context, input) -> {
               for (int month = 0; month < 3; month++) {
                 call(context, "charge");
@@ -148,11 +148,10 @@ class FailedStepRetryTest {
     assertRetryBooks("charge", "charge", "charge", "charge", "charge", "charge");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aRefundedStepIsNotRetried(Rules rules) {
+  @Test
+  void aRefundedStepIsNotRetried() {
     cluster.run(
-        rules.type(
+        type(
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -166,13 +165,12 @@ class FailedStepRetryTest {
     assertThat(cluster.warnings()).noneMatch(warning -> warning.contains("retryStep"));
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aRefundOutsideASagaCountsEvenIfItFailed(Rules rules) {
+  @Test
+  void aRefundOutsideASagaCountsEvenIfItFailed() {
     for (String down : List.of("charge", "refund")) {
       cluster.down.add(down);
       cluster.run(
-          rules.type(
+          type(
               (context, _) -> {
                 try {
                   return call(context, "charge");
@@ -184,12 +182,11 @@ class FailedStepRetryTest {
     }
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void theFailedRefundOfACancelledRunIsRetried(Rules rules) {
+  @Test
+  void theFailedRefundOfACancelledRunIsRetried() {
     cluster.down.add("refund");
     cluster.run(
-        rules.type(
+        type(
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -205,16 +202,15 @@ class FailedStepRetryTest {
     assertThat(cluster.racing.run().summary().status()).isEqualTo(RunStatus.CANCELLED);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aWaitIsResumedAfterFailStepOrATimeoutButNotAfterACancellation(Rules rules) {
-    var type = rules.type((context, _) -> cluster.step(context, "charge").thenWait().call());
+  @Test
+  void aWaitIsResumedAfterFailStepOrATimeoutButNotAfterACancellation() {
+    var type = type((context, _) -> cluster.step(context, "charge").thenWait().call());
     cluster.run(type);
     cluster.racing.cancel();
     assertRefused("", "it was cancelled");
 
     cluster.calls.clear();
-    cluster.racing = new RacingCluster(Format.NEWEST, type);
+    cluster.racing = new RacingCluster(type);
     cluster.client.start(type, "w", "", StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(15)));
     cluster.racing.finish();
     cluster.client.failStep("w", "charge");
@@ -225,8 +221,8 @@ class FailedStepRetryTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void allFailingBranchesKeepTheirKeys(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void allFailingBranchesKeepTheirKeysAlsoInAStoredThreadsRun(Rules rules) {
     cluster.run(
         rules.type(
             (context, _) ->
@@ -247,8 +243,8 @@ class FailedStepRetryTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void aSuccessfulSiblingIsNeverRepeated(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void aSuccessfulSiblingIsNeverRepeatedAlsoInAStoredThreadsRun(Rules rules) {
     cluster.run(
         rules.type(
             (context, _) ->
@@ -262,11 +258,10 @@ class FailedStepRetryTest {
     }
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aTotalTimeoutStartsAgain(Rules rules) {
+  @Test
+  void aTotalTimeoutStartsAgain() {
     cluster.run(
-        rules.type(
+        type(
             (context, _) ->
                 cluster.step(context, "charge").withTotalTimeout(Duration.ofSeconds(5)).call()));
     cluster.client.retryStep("w", "charge");
@@ -275,27 +270,22 @@ class FailedStepRetryTest {
     assertRetryBooks("charge");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void anUncertainAtMostOnceStepNeverRunsAgain(Rules rules) {
+  @Test
+  void anUncertainAtMostOnceStepNeverRunsAgain() {
     var type =
-        rules.type(
+        type(
             (context, _) ->
                 cluster.step(context, "charge").withDelivery(Delivery.AT_MOST_ONCE).call());
     cluster.run(type);
     assertRefused("charge", "at-most-once");
 
-    cluster.run(Format.SIXTH, type);
-    cluster.upgrade(type);
-    cluster.client.retryStep("w", "charge");
-    assertRefused("charge", "at-most-once");
-    assertThat(cluster.calls).hasSize(2);
+    assertThat(cluster.calls).hasSize(1);
   }
 
   @Test
   void aRejectedStepNeedsARestartWhichDoesNotWarn() {
     cluster.run(
-        Rules.EDITION_2.type(
+        type(
             (context, _) ->
                 cluster
                     .step(context, "charge")
@@ -307,17 +297,16 @@ class FailedStepRetryTest {
     assertThat(cluster.warnings()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aFailureOfThePreviousFormatKeepsItsKey(Rules rules) {
-    var type = rules.type(this::checkout);
-    cluster.run(Format.SIXTH, type);
+  @Test
+  void theFailedStepOfAStoredFormat6RunKeepsItsKey() {
+    var type = type(this::checkout);
+    cluster.run(type.withOldRules(OldRules.EDITION_2.inFormat(Format.SIXTH)));
     cluster.upgrade(type);
     assertRetryBooks("reserve", "charge", "ship");
   }
 
   private WorkflowType<?, ?> calling(String name, int cents) {
-    return Rules.EDITION_2.type(
+    return type(
         (context, _) ->
             ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name))
                 .withArguments(_ -> ArgumentFingerprints.ofTask(cents))
@@ -341,7 +330,7 @@ class FailedStepRetryTest {
 
   @Test
   void aKeysAgeCountsFromItsFirstRun() {
-    cluster.run(Rules.EDITION_2.type(this::checkout));
+    cluster.run(type(this::checkout));
     cluster.racing.nodes.runtime.pass(Duration.ofHours(23).toMillis());
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
@@ -357,7 +346,7 @@ class FailedStepRetryTest {
   void aStepThatHasMovedIntoAForkGetsAWarning() {
     cluster.run(calling("charge", 1));
     cluster.racing.deployed.deploy(
-        Rules.EDITION_2.type(
+        type(
             (context, _) ->
                 context.all(List.of("charge"), name -> call(context, name)).toString()));
     assertRetryBooks("charge", "charge");

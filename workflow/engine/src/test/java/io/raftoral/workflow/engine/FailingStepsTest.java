@@ -2,12 +2,10 @@ package io.raftoral.workflow.engine;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.FailingStepGroup;
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunActivity;
@@ -20,7 +18,6 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.wire.Format;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -179,33 +176,6 @@ class FailingStepsTest {
   }
 
   @Test
-  void afterAnUpgradeWaitingStepsAppearAtOnceAndOthersWithTheirNextAttempt() {
-    cluster.down.add("mail");
-    var type =
-        type(
-            (context, _) ->
-                context
-                    .all(
-                        List.of("mail", "charge"),
-                        name ->
-                            name.equals("mail")
-                                ? step(context, name).withRetry(HOURLY).call()
-                                : step(context, name).thenWait().call())
-                    .toString());
-    cluster.run(Format.NINTH, type);
-    assertThatThrownBy(this::groups).isInstanceOf(RefusedException.class);
-    assertThatThrownBy(() -> idsWith(RunSearch.FAILING)).hasMessageContaining("every member");
-
-    cluster.upgrade(type);
-    assertThat(groups()).containsExactly("1 charge IllegalStateException, 1 waiting");
-    FailingStepGroup group = cluster.client.failingSteps().getFirst();
-    assertThat(group.sampleMessage()).isEqualTo("charge: 504");
-    assertThat(ids(group.filter())).containsExactly("w");
-    advance(Duration.ofMinutes(80));
-    assertThat(groups()).contains("1 mail IllegalStateException, 0 waiting").hasSize(2);
-  }
-
-  @Test
   void aRestartKeepsTheAgeAndATerminationEndsTheFailure() {
     cluster.run(type(this::charge));
     Instant since = cluster.client.failingSteps().getFirst().since();
@@ -342,7 +312,7 @@ class FailingStepsTest {
   }
 
   @Test
-  void inEdition1AHandlersFailureEndsTheRetries() {
+  void aHandlersFailureEndsTheRetriesOfAStoredEdition1Run() {
     cluster.run(
         Rules.EDITION_1.type(
             (context, _) -> {
@@ -398,7 +368,7 @@ class FailingStepsTest {
                   return branch(context, "c", kinds.get(2));
                 });
     cluster.down.addAll(List.of("a", "b", "c", "refund"));
-    cluster.run(seed % 2 == 0 ? type(code) : List.of(Rules.values()).get(seed / 2 % 3).type(code));
+    cluster.run(type(code));
 
     for (int round = 0; round < 12 && !cluster.racing.run().summary().status().ended(); round++) {
       List<String> retrying = retrying().map(RunActivity::name).toList();

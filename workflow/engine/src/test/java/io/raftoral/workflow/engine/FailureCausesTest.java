@@ -10,11 +10,9 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -200,19 +198,5 @@ class FailureCausesTest extends Scenarios {
               };
             });
     assertThat(testCluster.describe(1, "w").failureMessage()).isEqualTo("odd");
-  }
-
-  @Test
-  void runsOfTheFirstFormatKeepOnlyTypeAndMessage() {
-    TestCluster testCluster =
-        TestCluster.unopened(3, config -> config, type((context, input) -> pay()));
-    List.of(1, 2, 3).forEach(node -> testCluster.node(node).format = Format.FIRST);
-    testCluster.open();
-    testCluster.elect(1);
-    testCluster.settle();
-    testCluster.submit("w", "w", "\"in\"");
-    testCluster.settle();
-    assertThat(testCluster.describe(2, "w").failureTrace())
-        .isEqualTo("java.io.IOException: payment failed");
   }
 }

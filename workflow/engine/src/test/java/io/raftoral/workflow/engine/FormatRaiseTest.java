@@ -8,17 +8,19 @@ import org.junit.jupiter.api.Test;
 
 /** A cluster writes its log and state in the newest {@link Format} that all its members support. */
 class FormatRaiseTest {
+  private static final int PREVIOUS = Format.NEWEST - 1;
+
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   @Test
   void theSameLeaderRaisesTheFormatAgainAfterAnotherUpgrade() {
     TestCluster cluster = program.on(TestCluster.unopened(3, config -> config, program.type));
-    List.of(2, 3).forEach(node -> cluster.node(node).format = Format.SECOND);
+    List.of(2, 3).forEach(node -> cluster.node(node).format = PREVIOUS);
     cluster.open();
     cluster.elect(1);
     cluster.settle();
     cluster.announceAll();
-    assertThat(cluster.engine(1).views().format()).isEqualTo(Format.SECOND);
+    assertThat(cluster.engine(1).views().format()).isEqualTo(PREVIOUS);
 
     for (int node : List.of(2, 3)) {
       cluster.crash(node);

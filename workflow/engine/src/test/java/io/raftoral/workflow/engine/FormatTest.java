@@ -3,34 +3,44 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.state.apply.DeploymentState;
 import io.raftoral.workflow.engine.state.apply.SchemaState;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A cluster never writes its log or state in a {@link Format} that one of its members cannot read.
  */
 class FormatTest {
+  private static final int PREVIOUS = Format.NEWEST - 1;
+  private static final OldRules FIRST_FORMAT = OldRules.THREADS.inFormat(Format.FIRST);
+
   private static final WorkflowType<String, String> TYPE =
       WorkflowType.of(
           "w",
@@ -54,19 +64,29 @@ class FormatTest {
           new TypeRef<List<String>>() {},
           (context, input) -> {
             String first =
-                context.sideEffect("first", String.class, EffectContext::operationKey).call();
+                context
+                    .sideEffect("first", String.class, EffectContext::operationKey)
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
             context.receive("go", String.class);
             return List.of(
                 first,
-                context.sideEffect("second", String.class, EffectContext::operationKey).call());
+                context
+                    .sideEffect("second", String.class, EffectContext::operationKey)
+                    .withTimeout(Duration.ofHours(1))
+                    .call());
           });
 
-  /** Returns three nodes, of which those in {@code old} support only the first format. */
+  /**
+   * Returns three nodes that have not announced themselves. Those in {@code old} have the previous
+   * format.
+   */
   private static TestCluster cluster(int... old) {
-    TestCluster cluster = TestCluster.unopened(3, config -> config, TYPE, KEYS);
+    TestCluster cluster = TestCluster.unopened(3, config -> config, TYPE);
     for (int node : old) {
-      cluster.node(node).format = Format.FIRST;
+      cluster.node(node).format = PREVIOUS;
     }
+    cluster.announcesAtStart = false;
     cluster.open();
     cluster.elect(1);
     cluster.settle();
@@ -97,7 +117,7 @@ class FormatTest {
     TestCluster cluster = cluster(2, 3);
     cluster.announceAll();
     upgrade(cluster, 2);
-    assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
+    assertThat(format(cluster, 1)).isEqualTo(PREVIOUS);
 
     upgrade(cluster, 3);
     assertThat(List.of(format(cluster, 1), format(cluster, 2), format(cluster, 3)))
@@ -131,7 +151,7 @@ class FormatTest {
     cluster.announce(2);
     assertThat(cluster.engine(1).raiseFormatIfNew()).isTrue();
     cluster.settle();
-    assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
+    assertThat(format(cluster, 1)).isEqualTo(PREVIOUS);
   }
 
   @Test
@@ -139,7 +159,8 @@ class FormatTest {
     TestCluster cluster = cluster();
     cluster.announce(1);
     cluster.announce(2);
-    cluster.submit("w", "o-1", "\"once\"");
+    Command stored = new Command.Start(0, "o-1", "w", 1, Scenarios.json("\"once\""));
+    cluster.append(1, CommandCodec.encode(stored), ProposalListener.IGNORE);
     cluster.settle();
     assertThat(cluster.engine(1).raiseFormatIfNew()).isFalse();
     assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
@@ -153,22 +174,17 @@ class FormatTest {
   }
 
   @Test
-  void runsKeepTheFormatInWhichTheyBeganAndTheirSuccessorsTakeTheNewest() {
-    TestCluster cluster = cluster(3);
-    cluster.announceAll();
-    cluster.submit("w", "before", "\"again\"");
-    cluster.settle();
-    upgrade(cluster, 3);
-    cluster.submit("w", "after", "\"once\"");
-    cluster.settle();
-    assertThat(formatOf(cluster, "before")).isEqualTo(Format.FIRST);
-    assertThat(formatOf(cluster, "after")).isEqualTo(Format.NEWEST);
+  void aStoredRunKeepsItsFormatAndItsSuccessorTakesTheNewest() {
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, TYPE.withOldRules(FIRST_FORMAT));
+    cluster.start("before", "'again'");
+    cluster.deploy(TYPE);
+    cluster.start("after", "'once'");
+    assertThat(formatOf(cluster.three, "before")).isEqualTo(Format.FIRST);
+    assertThat(formatOf(cluster.three, "after")).isEqualTo(Format.NEWEST);
 
-    byte[] value = "\"x\"".getBytes(StandardCharsets.UTF_8);
-    var _ =
-        cluster.engine(1).requests().execute(new Request.Signal("before", "r", "go", value, false));
-    cluster.settle();
-    assertThat(formatOf(cluster, "before"))
+    cluster.signal("before", "go", "'x'");
+    assertThat(formatOf(cluster.three, "before"))
         .as("the format of the successor run")
         .isEqualTo(Format.NEWEST);
   }
@@ -182,15 +198,13 @@ class FormatTest {
   }
 
   @Test
-  void effectKeysIncludeTheClusterIdOnlyInRunsStartedWithIt() {
-    TestCluster cluster = cluster(3);
-    cluster.announceAll();
-    cluster.submit("keys", "before", "\"\"");
-    cluster.settle();
-    upgrade(cluster, 3);
-    cluster.submit("keys", "after", "\"\"");
-    cluster.settle();
-
+  void effectKeysIncludeTheClusterIdExceptInAStoredFormat1Run() {
+    DeployedCluster deployed =
+        new DeployedCluster(OwnersMode.LEADER, KEYS.withOldRules(FIRST_FORMAT));
+    deployed.start("before", "''");
+    deployed.deploy(KEYS);
+    deployed.start("after", "''");
+    TestCluster cluster = deployed.three;
     // The first effects are in the journal; the second ones run on a node that has learned the
     // cluster ID from a snapshot.
     cluster.crash(3);
@@ -223,22 +237,14 @@ class FormatTest {
     return started;
   }
 
-  @Test
-  void optionalHeadersAreOmittedUntilAllMembersSupportHeaders() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStartKeepsItsHeaders(boolean headersRequired) {
     Map<String, String> headers = Map.of("trace", "7");
-    TestCluster cluster = cluster(3);
+    TestCluster cluster = cluster();
     cluster.announceAll();
-    assertThat(start(cluster, "before", headers, false)).isCompleted();
-    assertThat(cluster.describe(2, "before").headers()).isEmpty();
-    assertThatThrownBy(start(cluster, "sure", headers, true)::join)
-        .hasMessageContaining("with headers")
-        .hasMessageContaining("missing on n3");
-
-    upgrade(cluster, 3);
-    assertThat(start(cluster, "sure", headers, true)).isCompleted();
-    assertThat(start(cluster, "after", headers, false)).isCompleted();
-    assertThat(cluster.describe(2, "sure").headers()).isEqualTo(headers);
-    assertThat(cluster.describe(3, "after").headers()).isEqualTo(headers);
+    assertThat(start(cluster, "w", headers, headersRequired)).isCompleted();
+    assertThat(cluster.describe(2, "w").headers()).isEqualTo(headers);
   }
 
   @Test

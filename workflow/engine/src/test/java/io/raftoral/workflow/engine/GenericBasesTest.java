@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class GenericBasesTest {
   static class Shop {
     abstract static class Charging<T> {
-      @SideEffect
+      @SideEffect(timeout = "1h")
       protected T charge(T order) {
         return order;
       }

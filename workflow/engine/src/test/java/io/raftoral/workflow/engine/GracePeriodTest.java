@@ -6,7 +6,6 @@ import io.raftoral.workflow.engine.owners.OwnerLease;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -278,22 +277,6 @@ class GracePeriodTest {
     cluster.world.unblock();
     cluster.advance(4_000);
     assertThat(table().marked().isEmpty()).isTrue();
-  }
-
-  @Test
-  void thereIsNoGracePeriodWhileAMemberRunsTheOlderRelease() {
-    cluster = program.on(TestCluster.unopened(3, config -> config, program.type)).share();
-    cluster.node(3).format = Format.THIRD;
-    cluster.open();
-    startCluster();
-    String id = startLongEffectOn(2);
-    assertThat(table().marked().isEmpty()).isTrue();
-
-    isolate(2);
-    cluster.advance(1_100);
-
-    assertThat(cluster.world.interruptions()).isOne();
-    assertThat(executions(id)).hasSize(2);
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import java.util.ArrayList;
@@ -26,8 +27,8 @@ class HandlerFailuresTest {
   private final List<String> ledger = new ArrayList<>();
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aCompensationFinishes(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_1", "EDITION_3"})
+  void aCompensationFinishesAlsoInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -59,8 +60,8 @@ class HandlerFailuresTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
-  void aCallDoesNotThrowTheFailureOfAHandler(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void aCallDoesNotThrowTheFailureOfAHandlerEvenInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -82,8 +83,8 @@ class HandlerFailuresTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aHandlersOwnExceptionInterruptsOnlyEdition1(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_1", "EDITION_3"})
+  void aHandlersOwnExceptionInterruptsOnlyAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -106,7 +107,7 @@ class HandlerFailuresTest {
     assertThat(cluster.warningKinds()).hasSize(rules.includeEdition2() ? 1 : 0);
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Batch {
     public String run(String input) {
       try {
@@ -119,7 +120,7 @@ class HandlerFailuresTest {
       }
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 1))
     void pay() {
       throw new IllegalStateException();
     }
@@ -130,15 +131,9 @@ class HandlerFailuresTest {
     RacingCluster.running(DeployedCluster.build(Batch.class)).assertResult("true false");
   }
 
-  /** A replica of release 0.6.0 would keep waiting for the child. */
   @ParameterizedTest
-  @CsvSource({
-    "EDITION_1, 5, false",
-    "EDITION_1, 6, true",
-    "EDITION_1, 7, false",
-    "EDITION_2, 7, true"
-  })
-  void aFailedStepEndsAWaitForAChildOnlyIfAllReplicasAgree(Rules rules, int format, boolean pays) {
+  @CsvSource({"EDITION_1, false", "EDITION_3, true"})
+  void aFailedStepEndsAWaitForAChildOnlyInAStoredEdition1Run(Rules rules, boolean pays) {
     var child =
         rules.type(
             "child",
@@ -146,8 +141,7 @@ class HandlerFailuresTest {
               context.sleep(SECOND);
               return "";
             });
-    RacingCluster cluster =
-        new RacingCluster(format, child, rules.type(new Payer(child, ledger))).start();
+    RacingCluster cluster = new RacingCluster(child, rules.type(new Payer(child, ledger))).start();
     cluster.signal("mail", "fail to mail");
     cluster.finish();
     assertThat(ledger.contains("pay")).isEqualTo(pays);

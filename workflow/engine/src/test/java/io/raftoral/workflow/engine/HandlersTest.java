@@ -35,10 +35,10 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
-class HandlersTest extends SchedulerScenarios {
+class HandlersTest extends Scenarios {
 
   /** Declares a variable, and an update that appends to it and returns the new value. */
-  private static ReplicatedVar<String> notes(WorkflowContext context) {
+  static ReplicatedVar<String> notes(WorkflowContext context) {
     ReplicatedVar<String> notes = context.replicated("notes", String.class, "");
     context.<String, String>onUpdate(
         "note", String.class, String.class, more -> notes.update(before -> before + more));
@@ -52,7 +52,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   /** Sends an update, which has to be answered before anything else happens. */
-  private static Consumer<TestCluster> note(String more, String answer) {
+  static Consumer<TestCluster> note(String more, String answer) {
     return testCluster -> {
       send(testCluster, "note", "note " + more, more, true);
       CompletableFuture<Result> answered =
@@ -73,7 +73,7 @@ class HandlersTest extends SchedulerScenarios {
         });
   }
 
-  private static void unblock(TestCluster testCluster) {
+  static void unblock(TestCluster testCluster) {
     testCluster.world.unblock();
     testCluster.settle();
   }
@@ -131,7 +131,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void branchesSeeAssignmentsOfHandlersOnlyIfCooperative() {
+  void branchesSeeAssignmentsOfHandlers() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> notes = notes(context);
@@ -145,7 +145,7 @@ class HandlersTest extends SchedulerScenarios {
                               + context.replicated("notes", String.class, "").get()));
           return String.join("", seen) + notes.get();
         },
-        (cooperative ? "10a20ab" : "1020") + "0ab",
+        "10a20ab0ab",
         note("a", "0a"),
         signal("x", "r1", "1"),
         note("b", "0ab"),
@@ -179,7 +179,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void branchesOfAnAnnotatedWorkflowSeeCurrentFieldsOnlyIfCooperative() {
+  void branchesOfAnAnnotatedWorkflowSeeCurrentFields() {
     TestCluster testCluster = three(Registration.of(Notebook.class, true, LintPolicy.DEFAULT));
     testCluster.submit("w", "w", "\"in\"");
     note("a", "0a").accept(testCluster);
@@ -189,9 +189,7 @@ class HandlersTest extends SchedulerScenarios {
     signal("y", "r2", "2").accept(testCluster);
     for (int node = 1; node <= 3; node++) {
       assertThat(testCluster.describe(node, "w").result())
-          .isEqualTo(
-              (cooperative ? "\"10a11true" + "20ab22true" : "\"1000false" + "2000false")
-                  + "0ab22\"");
+          .isEqualTo("\"10a11true" + "20ab22true" + "0ab22\"");
     }
   }
 
@@ -208,7 +206,7 @@ class HandlersTest extends SchedulerScenarios {
                         try {
                           return context.receive("never", String.class);
                         } catch (WorkflowCancelledException lost) {
-                          sleepAsCleanup(context, Duration.ofSeconds(10));
+                          context.shielded(() -> context.sleep(Duration.ofSeconds(10)));
                           throw lost;
                         }
                       }));
@@ -304,7 +302,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void aHandlerThatFailsWaitsForTheOutcomeOfTheEffectAndFailsOnlyAnEdition1Run() {
+  void aHandlerThatFailsDuringAnEffectDoesNotFailTheRun() {
     TestCluster testCluster =
         started(
             (context, input) -> {
@@ -316,12 +314,9 @@ class HandlersTest extends SchedulerScenarios {
     unblock(testCluster);
     for (int node = 1; node <= 3; node++) {
       RunDescription run = testCluster.describe(node, "w");
-      assertThat(run.failureMessage()).isEqualTo(edition == 1 ? "broken" : null);
+      assertThat(run.failureMessage()).isNull();
       assertThat(run.journal().stream().map(RunDescription.Checkpoint::kind))
-          .isEqualTo(
-              cooperative
-                  ? List.of("signal", "branch-end", "effect", edition == 1 ? "failed" : "completed")
-                  : List.of("signal", "effect", "failed"));
+          .isEqualTo(List.of("signal", "branch-end", "effect", "completed"));
       assertThat(testCluster.node(node).blocked).isEmpty();
     }
   }
@@ -345,7 +340,7 @@ class HandlersTest extends SchedulerScenarios {
                         }
                         return count.get();
                       });
-                  return blockingEffect(context).call();
+                  return blockingEffect(context).withTimeout(Duration.ofHours(1)).call();
                 }));
     cluster.set(testCluster);
     testCluster.elect(1);
@@ -363,7 +358,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void aHandlerThatFailsEndsTheAwaitedBranchesOnlyInEdition1() {
+  void aHandlerThatFailsDoesNotEndTheAwaitedBranches() {
     TestCluster testCluster =
         started(
             (context, input) -> {
@@ -375,9 +370,8 @@ class HandlersTest extends SchedulerScenarios {
     send(testCluster, "fail", "f", "broken", false);
     for (int node = 1; node <= 3; node++) {
       RunDescription run = testCluster.describe(node, "w");
-      assertThat(run.summary().status())
-          .isEqualTo(edition == 1 ? RunStatus.FAILED : RunStatus.RUNNING);
-      assertThat(run.failureMessage()).isEqualTo(edition == 1 ? "broken" : null);
+      assertThat(run.summary().status()).isEqualTo(RunStatus.RUNNING);
+      assertThat(run.failureMessage()).isNull();
       assertThat(testCluster.node(node).blocked).isEmpty();
     }
   }

@@ -78,6 +78,7 @@ class HostileCodeTest {
                               executions.incrementAndGet();
                               return new Trap("x");
                             })
+                        .withTimeout(Duration.ofHours(1))
                         .withDelivery(Delivery.AT_MOST_ONCE)
                         .call();
                   } catch (SideEffectFailedException failed) {
@@ -128,6 +129,7 @@ class HostileCodeTest {
                             effect -> {
                               throw new UnreadableMessageException();
                             })
+                        .withTimeout(Duration.ofHours(1))
                         .call();
                   } catch (SideEffectFailedException failed) {
                     context.now();
@@ -147,6 +149,7 @@ class HostileCodeTest {
             (context, input) ->
                 context
                     .sideEffect("e", String.class, effect -> "done")
+                    .withTimeout(Duration.ofHours(1))
                     .withNoOp(
                         value -> {
                           throw new NoClassDefFoundError("Missing");

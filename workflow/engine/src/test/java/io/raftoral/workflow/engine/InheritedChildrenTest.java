@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
-class InheritedChildrenTest extends EditionScenarios {
+class InheritedChildrenTest extends Scenarios {
   private static final ContinueOptions WITH_CHILDREN = ContinueOptions.DEFAULT.withChildren();
   private static final long RETENTION_MS = 60_000;
 

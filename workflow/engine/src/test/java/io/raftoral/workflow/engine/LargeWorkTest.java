@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.proto.v1.WorkflowProto;
@@ -12,7 +13,6 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
@@ -20,7 +20,6 @@ import io.raftoral.workflow.engine.state.store.IdFilter;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import java.time.Duration;
@@ -41,17 +40,9 @@ class LargeWorkTest {
 
   private final List<String> calls = new ArrayList<>();
 
-  private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.EDITION_2);
-  }
-
-  private static TestCluster withPausedQueue(int nodes, int format, WorkflowType<?, ?>... types) {
-    TestCluster cluster = TestCluster.unopened(nodes, config -> config, types);
-    cluster.node(1).format = format;
-    cluster.open().elect(1);
-    cluster.settle();
-    cluster.announceAll();
+  private static TestCluster withPausedQueue(int nodes, WorkflowType<?, ?>... types) {
+    TestCluster cluster = TestCluster.of(nodes, types);
+    cluster.elect(1);
     execute(cluster, new Request.PutQueue("q", QueueLimits.NONE, false, "put"));
     execute(cluster, new Request.ChangeQueue("q", Kind.PAUSE, "pause"));
     return cluster;
@@ -107,7 +98,7 @@ class LargeWorkTest {
 
   @Test
   void aKeyedQueueResumesWhileOnlyItsOlderWaitersSleep() {
-    TestCluster cluster = withPausedQueue(3, Format.SEVENTH, caller());
+    TestCluster cluster = withPausedQueue(3, caller());
     startCallers(cluster, 0, 80);
     cluster.advance(6_000);
     startCallers(cluster, 80, 150);
@@ -129,7 +120,7 @@ class LargeWorkTest {
   @ParameterizedTest
   @ValueSource(ints = {73, 79})
   void waitersThatAnOlderReleaseSkippedAreStillDispatched(int ticket) {
-    TestCluster cluster = withPausedQueue(1, Format.SEVENTH, caller());
+    TestCluster cluster = withPausedQueue(1, caller());
     startCallers(cluster, 0, 80);
     cluster.advance(20_000);
     cluster.engine(1).makeDurable();
@@ -160,7 +151,6 @@ class LargeWorkTest {
     TestCluster cluster =
         withPausedQueue(
             2,
-            Format.NEWEST,
             type(
                 "w",
                 (context, input) -> {
@@ -213,7 +203,6 @@ class LargeWorkTest {
     TestCluster cluster =
         withPausedQueue(
             1,
-            Format.NEWEST,
             child,
             type(
                 "w",
@@ -259,7 +248,6 @@ class LargeWorkTest {
     TestCluster cluster =
         withPausedQueue(
             1,
-            Format.NEWEST,
             leaf,
             middle,
             type(
@@ -316,7 +304,6 @@ class LargeWorkTest {
     TestCluster cluster =
         withPausedQueue(
             1,
-            Format.NEWEST,
             child,
             type(
                 "w",
@@ -392,7 +379,7 @@ class LargeWorkTest {
               }
               return context.startChild(middle, "m0", "").result();
             });
-    TestCluster cluster = withPausedQueue(1, Format.NEWEST, leaf, middle, root);
+    TestCluster cluster = withPausedQueue(1, leaf, middle, root);
     FieldSupport.extraction()
         .fieldValue("applier.writer.deferred", DeferredWork.class, cluster.engine(1))
         .setStepBytes((long) runsPerStep * DeferredWork.RUN_BYTES);

@@ -2,20 +2,21 @@ package io.raftoral.workflow.engine;
 
 import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static io.raftoral.workflow.engine.RacingCluster.call;
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Cancelled code of edition 2 starts only cleanup. */
+/** Cancelled code starts only cleanup. */
 class LastingCancellationTest {
   private final List<String> ledger = new ArrayList<>();
 
@@ -33,8 +34,8 @@ class LastingCancellationTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
-  void aCatchingLoopContinuesToPayOnlyInEdition1(Rules rules) {
+  @EnumSource(names = {"EDITION_1", "EDITION_3"})
+  void aCatchingLoopContinuesToPayOnlyInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster = RacingCluster.running(rules.type((context, _) -> payroll(context, 3)));
     cluster.cancel();
     assertThat(cluster.finish().summary().status())
@@ -44,12 +45,11 @@ class LastingCancellationTest {
         .isEqualTo(rules.includeEdition2() ? List.of(RunWarning.STEP_REFUSED) : List.of());
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void anEndlessLoopEndsAndCompensates(Rules rules) {
+  @Test
+  void anEndlessLoopEndsAndCompensates() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) ->
                     context.saga(
                         saga -> {
@@ -61,12 +61,11 @@ class LastingCancellationTest {
     assertThat(ledger).containsExactly("pay", "undo");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void aRaceAroundAnEndlessLoopEndsOnlyTheLoser(Rules rules) {
+  @Test
+  void aRaceAroundAnEndlessLoopEndsOnlyTheLoser() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) ->
                     call(
                         context,
@@ -80,12 +79,11 @@ class LastingCancellationTest {
     assertThat(ledger).containsExactly("pay", "stopped");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void shieldedCleanupRunsButAHandlerDuringItStartsNothing(Rules rules) {
+  @Test
+  void shieldedCleanupRunsButAHandlerDuringItStartsNothing() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   context.onSignal("add", String.class, each -> call(context, ledger, each));
                   try {
@@ -107,8 +105,8 @@ class LastingCancellationTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.class)
-  void aCancellationDuringAShieldedRaceFollowsIt(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void aCancellationDuringAShieldedRaceFollowsItAlsoInAStoredThreadsRun(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
             rules.type(
@@ -122,23 +120,20 @@ class LastingCancellationTest {
     assertThat(ledger).containsExactly("pay", "pay");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void continuingAsNewDoesNotEscape(Rules rules) {
+  @Test
+  void continuingAsNewDoesNotEscape() {
     RacingCluster cluster =
-        RacingCluster.running(
-            rules.type((context, _) -> context.continueAsNew(payroll(context, 1))));
+        RacingCluster.running(type((context, _) -> context.continueAsNew(payroll(context, 1))));
     cluster.cancel();
     assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(ledger).containsExactly("pay");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void branchesCannotHideTheCancellation(Rules rules) {
+  @Test
+  void branchesCannotHideTheCancellation() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) ->
                     context.all(List.of(1, 2, 3), 1, _ -> payroll(context, 1)).toString()));
     cluster.cancel();
@@ -146,12 +141,11 @@ class LastingCancellationTest {
     assertThat(ledger).containsExactly("pay");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void aSagaWithSkippedStepsCompensates(Rules rules) {
+  @Test
+  void aSagaWithSkippedStepsCompensates() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) ->
                     context.saga(
                         saga -> {
@@ -160,33 +154,5 @@ class LastingCancellationTest {
                         })));
     cluster.cancel();
     assertThat(ledger).containsExactly("pay", "undo");
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_2", "EDITION_3"})
-  void rolledBackCodeBlocksInsteadOfSkippingItsCleanup(Rules rules) {
-    WorkflowType<String, String> shielded =
-        rules.type(
-            (context, _) -> {
-              try {
-                return context.receive("never", String.class);
-              } finally {
-                context.shielded(() -> call(context, ledger, "release"));
-              }
-            });
-    RacingCluster cluster = RacingCluster.running(shielded);
-    cluster.deployed.deploy(
-        Rules.EDITION_1.type(
-            (context, _) -> {
-              try {
-                return context.receive("never", String.class);
-              } finally {
-                call(context, ledger, "release");
-              }
-            }));
-    cluster.cancel();
-    assertThat(cluster.run().problem()).contains("deploy the edition 2 code");
-    cluster.deployed.deploy(shielded);
-    assertThat(ledger).containsExactly("release");
   }
 }

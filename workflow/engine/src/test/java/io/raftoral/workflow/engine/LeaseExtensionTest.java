@@ -8,8 +8,8 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -40,7 +40,9 @@ class LeaseExtensionTest {
                       world().call(call, "");
                       return true;
                     });
-            return (limited ? effect.withLimit("bank") : effect).call();
+            return (limited ? effect.withLimit("bank") : effect)
+                .withTimeout(Duration.ofHours(1))
+                .call();
           });
 
   private TestCluster cluster = TestCluster.shared(3, type);
@@ -234,21 +236,5 @@ class LeaseExtensionTest {
     cluster.settle();
 
     assertThat(response.resultNow()).isInstanceOf(Answer.Refused.class);
-  }
-
-  @Test
-  void noLeaseIsExtendedWhileAMemberRunsTheOlderRelease() {
-    cluster = TestCluster.unopened(3, config -> config, type).share();
-    cluster.node(1).format = Format.FOURTH;
-    cluster.open();
-    startCluster();
-    String id = startOn(2);
-
-    partition(2);
-    cluster.cut.removeAll(List.of(23, 32));
-    cluster.advance(1_100);
-
-    assertThat(world().interruptions()).isOne();
-    assertThat(executions(id)).hasSize(2);
   }
 }

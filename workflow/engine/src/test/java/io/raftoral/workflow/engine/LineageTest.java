@@ -12,7 +12,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Schedule;
 import java.lang.reflect.Proxy;
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LineageTest {
   private static final long QUARTER_HOUR_MS = 900_000;
 
-  private TestCluster cluster = open(Format.NEWEST, RacingCluster.Rules.EDITION_2);
+  private TestCluster cluster = open(RacingCluster.Rules.EDITION_3);
   private Runnable afterScan = () -> {};
   private int requests;
 
@@ -47,8 +46,8 @@ class LineageTest {
     }
   }
 
-  private static TestCluster open(int format, RacingCluster.Rules rules) {
-    return new RacingCluster(format, rules.type(LineageTest::ledger)).nodes;
+  private static TestCluster open(RacingCluster.Rules rules) {
+    return new RacingCluster(rules.type(LineageTest::ledger)).nodes;
   }
 
   private static Request.Command start(String input, String message) {
@@ -129,10 +128,8 @@ class LineageTest {
     assertThat(finish()).isEqualTo("yb");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.SEVENTH, Format.NEWEST})
-  void aRunThatReusesTheIdMayGiveAnOldRequestIdToADifferentRequest(int format) {
-    cluster = open(format, RacingCluster.Rules.EDITION_2);
+  @Test
+  void aRunThatReusesTheIdMayGiveAnOldRequestIdToADifferentRequest() {
     send(start("", "a"));
     send(signal("1", "b"));
     send(signal("2", "c"));
@@ -197,21 +194,10 @@ class LineageTest {
     assertThat(finish()).isEqualTo("aa");
   }
 
-  @Test
-  void format7KeepsItsShorterWindow() {
-    cluster = open(Format.SEVENTH, RacingCluster.Rules.EDITION_2);
-    send(start("", "a"));
-    signals("end");
-    pause();
-    send(start("", "b"));
-    send(start("", "a"));
-    assertThat(finish()).isEqualTo("ba");
-  }
-
   @ParameterizedTest
-  @EnumSource
-  void repeatedRestartsKeepEverySignalInOrder(RacingCluster.Rules rules) {
-    cluster = open(Format.NEWEST, rules);
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void repeatedRestartsKeepEverySignalInOrderAlsoInAStoredThreadsRun(RacingCluster.Rules rules) {
+    cluster = open(rules);
     send(start("", "a"));
     signals("b", "c");
     restart(3);
@@ -281,10 +267,8 @@ class LineageTest {
     assertThat(finish()).isEqualTo("ybc");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.SEVENTH, Format.NEWEST})
-  void aResultFollowsContinuationsAndRestartsPastDeletedRuns(int format) {
-    cluster = open(format, RacingCluster.Rules.EDITION_2);
+  @Test
+  void aResultFollowsContinuationsAndRestartsPastDeletedRuns() {
     long first = send(start("", "a"));
     signals("continue", "continue", "b");
     restart(0);
@@ -293,10 +277,8 @@ class LineageTest {
     assertThat(result(first)).isEqualTo("ab");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.SEVENTH, Format.NEWEST})
-  void aResultDoesNotFollowTheReuseOfItsId(int format) {
-    cluster = open(format, RacingCluster.Rules.EDITION_2);
+  @Test
+  void aResultDoesNotFollowTheReuseOfItsId() {
     long first = send(start("", "a"));
     signals("continue", "b", "end");
     send(start("", "c"));
@@ -357,10 +339,8 @@ class LineageTest {
     assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.SEVENTH, Format.NEWEST})
-  void aScheduleContinuesAfterARerunThatSpansADueTime(int format) {
-    cluster = open(format, RacingCluster.Rules.EDITION_2);
+  @Test
+  void aScheduleContinuesAfterARerunThatSpansADueTime() {
     send(
         new Request.CreateSchedule(
             new Schedule(
@@ -389,18 +369,7 @@ class LineageTest {
     cluster.advance(60_000);
     assertThat(progress().waiting()).hasSize(1);
     send(new Request.Signal(id, "end", "message", json("'end'"), false));
-    if (format == Format.SEVENTH) {
-      assertThat(progress().started()).as("as on a node of that format").isOne();
-      cluster.node(1).format = Format.NEWEST;
-      for (int node = 2; node <= 3; node++) {
-        cluster.crash(node);
-        cluster.node(node).format = Format.NEWEST;
-        cluster.restart(node);
-      }
-      restartLeader();
-      cluster.announceAll();
-      cluster.advance(60_000);
-    }
+
     assertThat(progress().started()).isEqualTo(2);
   }
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.IdReuse;
@@ -8,7 +9,6 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.Collections;
@@ -32,10 +32,10 @@ class LongHistoriesTest {
       TestCluster.of(
           3,
           config -> config.withLimits(config.limits().withMaxRunMemoryBytes(BUDGET_BYTES)),
-          Rules.EDITION_2.type("entity", this::entity),
-          Rules.EDITION_2.type("batch", this::batch),
-          Rules.EDITION_2.type("other-batch", this::batch),
-          Rules.EDITION_2.type("payment", this::payment));
+          type("entity", this::entity),
+          type("batch", this::batch),
+          type("other-batch", this::batch),
+          type("payment", this::payment));
 
   private String entity(WorkflowContext context, String entries) {
     executions++;

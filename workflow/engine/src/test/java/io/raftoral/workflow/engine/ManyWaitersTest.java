@@ -37,8 +37,8 @@ class ManyWaitersTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void burstsReachTheirReceiversAndTheRemainingOneTimesOut(Rules rules) {
+  @EnumSource(names = {"THREADS", "EDITION_3"})
+  void burstsReachTheirReceiversAndTheRemainingOneTimesOutAlsoInAStoredThreadsRun(Rules rules) {
     for (int seed = 0; seed < 10; seed++) {
       Random random = new Random(seed);
       RacingCluster cluster =

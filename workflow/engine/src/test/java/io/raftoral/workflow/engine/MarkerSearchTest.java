@@ -12,11 +12,13 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -33,7 +35,10 @@ class MarkerSearchTest {
   private static final RunFilter NEW_PATH = RunFilter.ALL.withChanged("sms");
 
   private static String effect(WorkflowContext context, String name) {
-    return context.sideEffect(name, String.class, call -> name).call();
+    return context
+        .sideEffect(name, String.class, call -> name)
+        .withTimeout(Duration.ofHours(1))
+        .call();
   }
 
   private static String oldStep(WorkflowContext context) {
@@ -357,21 +362,17 @@ class MarkerSearchTest {
   }
 
   @Test
-  void runsInTheFirstFormatOrFromASnapshotAreAlsoFound() {
+  void storedFormat1RunsAndRunsFromASnapshotAreAlsoFound() {
     TestCluster cluster =
-        TestCluster.unopened(3, config -> config, order(MarkerSearchTest::oldStep));
-    for (int node = 1; node <= 3; node++) {
-      cluster.node(node).format = Format.FIRST;
-    }
-    cluster.open();
+        TestCluster.of(
+            3,
+            order(MarkerSearchTest::oldStep).withOldRules(OldRules.THREADS.inFormat(Format.FIRST)));
     cluster.elect(1);
-    cluster.settle();
     startRuns(cluster, "order", "passed", "early");
     signal(cluster, "passed", "begin");
-    for (int node = 1; node <= 3; node++) {
-      cluster.node(node).format = Format.NEWEST;
-    }
+
     deploy(cluster, order(MarkerSearchTest::newStep));
+    cluster.announceAll();
     cluster.crash(3);
     startRuns(cluster, "order", "fresh");
     signal(cluster, "fresh", "begin");

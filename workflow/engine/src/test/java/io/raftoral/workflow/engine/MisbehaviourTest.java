@@ -15,6 +15,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -151,6 +152,7 @@ class MisbehaviourTest {
                 (context, input) ->
                     context
                         .sideEffect("e", String.class, effect -> context.now().toString())
+                        .withTimeout(Duration.ofHours(1))
                         .call()));
 
     assertThat(run.failureType()).isEqualTo("io.raftoral.workflow.SideEffectFailedException");
@@ -203,12 +205,18 @@ class MisbehaviourTest {
                 (context, input) -> {
                   String result = "";
                   try {
-                    context.sideEffect("e", String.class, effect -> "x".repeat(200)).call();
+                    context
+                        .sideEffect("e", String.class, effect -> "x".repeat(200))
+                        .withTimeout(Duration.ofHours(1))
+                        .call();
                   } catch (LimitExceededException tooLarge) {
                     result += "too large, ";
                   }
                   try {
-                    context.sideEffect("e", CyclicValue.class, effect -> new CyclicValue()).call();
+                    context
+                        .sideEffect("e", CyclicValue.class, effect -> new CyclicValue())
+                        .withTimeout(Duration.ofHours(1))
+                        .call();
                   } catch (PayloadException unwritable) {
                     result += "unwritable";
                   }

@@ -30,10 +30,10 @@ class MissingReferencesTest extends QueueScenarios {
   private static final WorkflowType<String, String> UNREGISTERED =
       WorkflowType.of("unregistered", 1, String.class, String.class, (context, input) -> input);
 
-  private TestCluster open(int format) {
+  private TestCluster withQueue() {
     TestCluster testCluster =
         open(
-            format,
+            Format.NEWEST,
             type(
                 (context, input) ->
                     switch (input) {
@@ -80,7 +80,7 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void aScheduleWithAMisspelledQueueIsNeitherCreatedNorChanged() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     assertRefused(
         testCluster,
         putSchedule("w", MISSPELLED),
@@ -97,7 +97,7 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void aScheduleWhoseQueueIsDeletedCountsAsFailingUntilTheQueueIsBack() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     accepted(testCluster, putSchedule("w", QUEUE));
     changeQueue(testCluster, QUEUE.queue(), Kind.DELETE);
     testCluster.advance(1_500);
@@ -114,19 +114,8 @@ class MissingReferencesTest extends QueueScenarios {
   }
 
   @Test
-  void aMixedClusterStoresTheScheduleAsTheOlderReleaseDoesAndReportsIt() {
-    TestCluster testCluster = open(Format.THIRD);
-    accepted(testCluster, putSchedule("w", MISSPELLED));
-    assertThat(testCluster.engine(1).status().failingSchedules()).isOne();
-    upgrade(testCluster);
-    // A service that declares its unchanged schedule at startup still starts.
-    accepted(testCluster, putSchedule("w", MISSPELLED));
-    assertReplicasAgree(testCluster);
-  }
-
-  @Test
   void aTriggerOrBackfillIsRefusedIfTheQueueWasDeleted() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     accepted(testCluster, putSchedule("w", QUEUE));
     changeQueue(testCluster, QUEUE.queue(), Kind.DELETE);
     long nowMs = schedule(testCluster).createdMs();
@@ -144,7 +133,7 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void aStartNamesTheQueueThatRefusesIt() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     assertRefused(
         testCluster, start("a", "in", MISSPELLED), "workflow \"a\"", "no queue", "\"paymnets\"");
     putQueue(testCluster, QUEUE.queue(), QueueLimits.NONE.withWaiting(2));
@@ -164,7 +153,7 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void aFinishedRunIsNotRestartedOutsideItsDeletedQueue() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     accepted(testCluster, start("a", "in", QUEUE));
     changeQueue(testCluster, QUEUE.queue(), Kind.DELETE);
     assertRefused(
@@ -175,7 +164,7 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void requestsNameTheMissingTypeVersionWorkflowScheduleOrQueue() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     accepted(testCluster, start("a", "in", null));
     assertRefused(
         testCluster,
@@ -197,7 +186,7 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void aParentIsToldTheMissingQueueTypeOrChild() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = withQueue();
     Map.of(
             "child queue",
             "\"paymnets\"",

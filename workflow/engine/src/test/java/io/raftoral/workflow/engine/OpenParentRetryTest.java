@@ -10,7 +10,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.RunTargets;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
@@ -22,9 +21,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** In edition 3, an open ancestor that has received a failure prevents the retry of its step. */
+/** An open ancestor that has received a failure prevents the retry of its step. */
 class OpenParentRetryTest {
   private static final Pattern ACTION =
       Pattern.compile(
@@ -33,13 +31,12 @@ class OpenParentRetryTest {
   private static final String STILL_OPEN = "has received the failure and is still open";
 
   private final OutageCluster cluster = new OutageCluster();
-  private WorkflowType<String, String> child = child(3);
+  private final WorkflowType<String, String> child = child();
 
   /** The input is a duration to sleep, or the number of generations down to "c0", which charges. */
-  private WorkflowType<String, String> child(int edition) {
+  private WorkflowType<String, String> child() {
     return type(
         "child",
-        edition,
         (context, input) -> {
           if (input.startsWith("PT")) {
             context.sleep(Duration.parse(input));
@@ -53,10 +50,8 @@ class OpenParentRetryTest {
         });
   }
 
-  private static WorkflowType<String, String> type(
-      String name, int edition, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.ofEdition(edition));
+  private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 
   private String call(WorkflowContext context, String name) {
@@ -98,12 +93,11 @@ class OpenParentRetryTest {
   }
 
   /** Runs "w" during an outage, which then ends. */
-  private void run(int edition, Function<WorkflowContext, String> code) {
+  private void run(Function<WorkflowContext, String> code) {
     cluster.run(
         child,
         type(
             "w",
-            edition,
             (context, input) ->
                 input.isEmpty() ? code.apply(context) : context.receive("next", String.class)));
     cluster.down.clear();
@@ -149,7 +143,7 @@ class OpenParentRetryTest {
   @ParameterizedTest
   @CsvSource({"0, true", "0, false", "1, true", "2, false"})
   void theAdviceFinishesTheOrderWithOneCharge(int depth, boolean sleeps) {
-    run(3, context -> order(context, depth, sleeps));
+    run(context -> order(context, depth, sleeps));
     assertThat(refusal()).contains("\"w\" " + STILL_OPEN);
 
     retry("c0");
@@ -160,7 +154,6 @@ class OpenParentRetryTest {
   @Test
   void theAdviceHidesTheTerminationFromTheOrdersOwnParent() {
     run(
-        3,
         context ->
             context.saga(
                 saga -> {
@@ -176,7 +169,6 @@ class OpenParentRetryTest {
   @Test
   void theAdviceFinishesACompensationThatAwaitsAFallback() {
     run(
-        3,
         context ->
             context.saga(
                 saga -> {
@@ -197,11 +189,9 @@ class OpenParentRetryTest {
     assertThat(status("w")).isEqualTo(RunStatus.FAILED);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void anItemIsRetriedOnceItsBatchHasFinished(int childEdition) {
-    child = child(childEdition);
-    run(3, this::batch);
+  @Test
+  void anItemIsRetriedOnceItsBatchHasFinished() {
+    run(this::batch);
     assertThat(refusal()).contains(STILL_OPEN, "Let it finish");
     assertThatThrownBy(() -> RunTargets.previewRetry(cluster.client, "c0", ""))
         .hasMessageContaining(STILL_OPEN);
@@ -214,16 +204,8 @@ class OpenParentRetryTest {
   }
 
   @Test
-  void aBatchOfEdition2OnlyWarnsAboutAnItemOfEdition3() {
-    run(2, this::batch);
-    assertThat(RunTargets.retryStep(cluster.client, "c0", "", "retry"))
-        .contains("does not replace the failure");
-    cluster.assertBooked("charge");
-  }
-
-  @Test
   void aBatchThatHasContinuedAsNewIsStillOpen() {
-    run(3, context -> context.continueAsNew(batch(context)));
+    run(context -> context.continueAsNew(batch(context)));
     cluster.racing.nodes.advance(60_000);
     assertThat(refusal()).contains(STILL_OPEN, "Let it finish");
   }
@@ -231,7 +213,6 @@ class OpenParentRetryTest {
   @Test
   void aParentThatWasPaidOtherwiseIsNotRewound() {
     run(
-        3,
         context ->
             context.any(
                     List.<Callable<String>>of(
@@ -243,7 +224,7 @@ class OpenParentRetryTest {
 
   @Test
   void theNodeRefusesAClientThatDoesNotCheck() {
-    run(3, this::batch);
+    run(this::batch);
     long failed = cluster.client.describe("c0").summary().run();
     var response =
         cluster.racing.propose(new Request.DecideStep("c0", "retry", "", false, failed, "", 0));
@@ -254,7 +235,6 @@ class OpenParentRetryTest {
   @Test
   void aFailureThatTheParentHasNotReceivedIsRetried() {
     run(
-        3,
         context -> {
           var payment = pay(context, 0);
           context.sleep(Duration.ofSeconds(15));

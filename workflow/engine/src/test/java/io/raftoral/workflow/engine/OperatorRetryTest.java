@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,9 +11,9 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** What {@code retryStep} carries over from a step's earlier attempts. */
 class OperatorRetryTest {
@@ -22,7 +23,7 @@ class OperatorRetryTest {
   @CsvSource({"true, 23", "true, 25", "false, 23", "false, 25"})
   void aKeyThatGrowsOldBehindAPausedQueueNeedsAttention(boolean waits, int hours) {
     cluster.run(
-        Rules.EDITION_2.type(
+        type(
             (context, _) -> {
               Effect<String> charge = cluster.step(context, "charge").withLimit("bank");
               return (waits ? charge.thenWait() : charge).call();
@@ -50,13 +51,13 @@ class OperatorRetryTest {
 
   @ParameterizedTest
   @CsvSource({
-    "THREADS, BRANCH, 0",
     "THREADS, BRANCH, 7",
-    "EDITION_2, MAIN, 0",
-    "EDITION_2, MAIN, 7",
-    "EDITION_2, BRANCH, 7"
+    "EDITION_3, MAIN, 0",
+    "EDITION_3, MAIN, 7",
+    "EDITION_3, BRANCH, 7"
   })
-  void aStepResumesFromItsOwnProgress(Rules rules, CodePosition position, int page) {
+  void aStepResumesFromItsOwnProgressAlsoInAStoredThreadsRun(
+      Rules rules, CodePosition position, int page) {
     cluster.run(
         rules.type(
             (context, _) -> {
@@ -95,11 +96,10 @@ class OperatorRetryTest {
     cluster.racing.assertResult("charge" + page);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aSleepAfterATotalTimeoutIsNotABackoff(Rules rules) {
+  @Test
+  void aSleepAfterATotalTimeoutIsNotABackoff() {
     cluster.run(
-        rules.type(
+        type(
             (context, _) -> {
               try {
                 return cluster

@@ -8,9 +8,7 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,10 +16,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A run that recovers after its deadline compensates, and starts no new work. */
 class OverdueRunTest {
@@ -46,17 +44,16 @@ class OverdueRunTest {
     CONTINUE_AS_NEW
   }
 
-  record Scenario(Rules rules, OwnersMode owners, Outage outage, Next next, boolean inSaga) {}
+  record Scenario(OwnersMode owners, Outage outage, Next next, boolean inSaga) {}
 
   static List<Scenario> scenarios() {
     List<Scenario> scenarios = new ArrayList<>();
-    for (Rules rules : Rules.values()) {
-      for (OwnersMode owners : OwnersMode.values()) {
-        for (Outage outage : Outage.values()) {
-          for (Next next : Next.values()) {
-            scenarios.add(new Scenario(rules, owners, outage, next, false));
-            scenarios.add(new Scenario(rules, owners, outage, next, true));
-          }
+
+    for (OwnersMode owners : OwnersMode.values()) {
+      for (Outage outage : Outage.values()) {
+        for (Next next : Next.values()) {
+          scenarios.add(new Scenario(owners, outage, next, false));
+          scenarios.add(new Scenario(owners, outage, next, true));
         }
       }
     }
@@ -79,30 +76,28 @@ class OverdueRunTest {
   }
 
   private WorkflowType<String, String> type(Scenario scenario) {
-    return scenario
-        .rules()
-        .type(
-            (context, input) -> {
-              String result =
-                  scenario.inSaga()
-                      ? context.saga(
-                          saga -> {
-                            saga.compensateWith(() -> call(context, ledger, "refund"));
-                            return order(context, scenario.next());
-                          })
-                      : order(context, scenario.next());
-              if (scenario.next() == Next.CONTINUE_AS_NEW) {
-                return context.continueAsNew(input);
-              }
-              return result;
-            });
+    return RacingCluster.type(
+        (context, input) -> {
+          String result =
+              scenario.inSaga()
+                  ? context.saga(
+                      saga -> {
+                        saga.compensateWith(() -> call(context, ledger, "refund"));
+                        return order(context, scenario.next());
+                      })
+                  : order(context, scenario.next());
+          if (scenario.next() == Next.CONTINUE_AS_NEW) {
+            return context.continueAsNew(input);
+          }
+          return result;
+        });
   }
 
   @ParameterizedTest
-  @CsvSource({"THREADS, 45", "EDITION_1, 45", "EDITION_2, 2", "EDITION_2, 45", "EDITION_2, 2880"})
-  void aChildCompensatesBeforeItsParentAcrossAFailover(Rules rules, int outageMinutes) {
+  @ValueSource(ints = {2, 45, 2880})
+  void aChildCompensatesBeforeItsParentAcrossAFailover(int outageMinutes) {
     var child =
-        rules.type(
+        RacingCluster.type(
             "child",
             (context, input) ->
                 context.saga(
@@ -115,14 +110,14 @@ class OverdueRunTest {
                       return context.receive("never", String.class);
                     }));
     var parent =
-        rules.type(
+        RacingCluster.type(
             (context, input) ->
                 context.saga(
                     saga -> {
                       saga.compensateWith(() -> call(context, ledger, "refund"));
                       return context.startChild(child, "c", input).result();
                     }));
-    var cluster = new RacingCluster(Format.NEWEST, parent, child);
+    var cluster = new RacingCluster(parent, child);
     cluster.deployed.execute(
         new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
     cluster.nodes.crash(1);
@@ -137,11 +132,10 @@ class OverdueRunTest {
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aSagaStepWhoseResultWasLostIsRepeatedAndCompensated(Rules rules) {
+  @Test
+  void aSagaStepWhoseResultWasLostIsRepeatedAndCompensated() {
     var type =
-        rules.type(
+        RacingCluster.type(
             (context, input) ->
                 context.saga(
                     saga -> {
@@ -150,7 +144,7 @@ class OverdueRunTest {
                       saga.compensateWith(() -> call(context, ledger, "refund " + receipt));
                       return call(context, ledger, "ship");
                     }));
-    var cluster = new RacingCluster(Format.NEWEST, type);
+    var cluster = new RacingCluster(type);
     cluster.deployed.execute(
         new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
     cluster.runAhead(10_000);

@@ -633,14 +633,24 @@ class OwnersTest {
             Boolean.class,
             (context, _) -> {
               Callable<Boolean> first =
-                  () -> context.sideEffect("slow", Boolean.class, slow).call();
+                  () ->
+                      context
+                          .sideEffect("slow", Boolean.class, slow)
+                          .withTimeout(Duration.ofHours(1))
+                          .call();
               Callable<Boolean> second =
                   () -> {
                     context.sleep(Duration.ofSeconds(1));
-                    return context.sideEffect("quick", Boolean.class, quick).call();
+                    return context
+                        .sideEffect("quick", Boolean.class, quick)
+                        .withTimeout(Duration.ofHours(1))
+                        .call();
                   };
               var _ = context.all(List.of(first, second));
-              return context.sideEffect("after", Boolean.class, quick).call();
+              return context
+                  .sideEffect("after", Boolean.class, quick)
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
             });
     TestCluster cluster = TestCluster.shared(3, type);
     currentCluster.set(cluster);

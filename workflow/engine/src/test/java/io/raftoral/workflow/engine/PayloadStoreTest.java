@@ -9,7 +9,6 @@ import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests large values that are offloaded to a {@link PayloadStore}: the format that they require,
- * their memory budget and their cleanup.
+ * Tests large values that are offloaded to a {@link PayloadStore}: their memory budget and their
+ * cleanup.
  */
 class PayloadStoreTest {
   private static final long HOUR_MS = 3_600_000;
@@ -52,19 +51,17 @@ class PayloadStoreTest {
     return "\"" + "x".repeat(chars) + "\"";
   }
 
-  private TestCluster cluster(int node3Format, WorkflowType<?, ?> type) {
+  private TestCluster cluster(WorkflowType<?, ?> type) {
     PayloadStore store =
         PayloadStore.of(objects()).withThresholdBytes(1024).withBackupWindow(Duration.ofHours(8));
     RunLimits limits = RunLimits.DEFAULT.withMaxPayloadBytes(4096).withMaxRunMemoryBytes(1 << 20);
     TestCluster cluster =
-        TestCluster.unopened(
+        TestCluster.of(
             3,
             config -> config.withEnvelopes(Envelopes.NONE.withStore(store)).withLimits(limits),
             type);
-    cluster.node(3).format = node3Format;
-    cluster.open().elect(1);
-    cluster.settle();
-    cluster.announceAll();
+
+    cluster.elect(1);
     return cluster;
   }
 
@@ -80,17 +77,9 @@ class PayloadStoreTest {
   }
 
   @Test
-  void nothingIsOffloadedUntilEveryMemberSupportsPayloadReferences() throws IOException {
-    TestCluster cluster = cluster(Format.FOURTH, KEEP);
-    cluster.submit("w", "fits", json(2_000));
-    assertThat(cluster.start("w", "large", json(9_000)).exceptionNow())
-        .hasMessageContainingAll("9002 bytes", "newer release", "n3");
-    assertThat(objectNames()).isEmpty();
+  void aValueAboveThePayloadLimitIsOffloaded() {
+    TestCluster cluster = cluster(KEEP);
 
-    cluster.crash(3);
-    cluster.node(3).format = Format.FIFTH;
-    cluster.restart(3);
-    cluster.announceAll();
     cluster.submit("w", "large", json(9_000));
     cluster.settle();
     assertThat(cluster.variables(3, "large").get("copy")).contains("large_value_in_payload_store");
@@ -99,7 +88,7 @@ class PayloadStoreTest {
 
   @Test
   void objectsOutliveTheirRunByTheBackupWindowAndOrphansAreRemoved() throws IOException {
-    TestCluster cluster = cluster(Format.FIFTH, KEEP);
+    TestCluster cluster = cluster(KEEP);
     cluster.submit("w", "open", json(2_000));
     signal(cluster, "open", "pending", json(2_000));
     cluster.submit("w", "retained", json(2_000));
@@ -130,7 +119,7 @@ class PayloadStoreTest {
 
   @Test
   void aRestoredClusterCleansOnlyItsOwnFolderUntilTheOriginalIsGone() throws IOException {
-    TestCluster cluster = cluster(Format.SIXTH, KEEP);
+    TestCluster cluster = cluster(KEEP);
     cluster.submit("w", "in-backup", json(2_000));
     cluster.settle();
     for (int node = 1; node <= 3; node++) {
@@ -162,7 +151,7 @@ class PayloadStoreTest {
 
   @Test
   void aFailingCleanupIsAHealthProblemUntilItSucceeds() throws IOException {
-    TestCluster cluster = cluster(Format.FIFTH, KEEP);
+    TestCluster cluster = cluster(KEEP);
     Files.delete(directory);
     cluster.advance(HOUR_MS);
     assertThat(cluster.engine(1).healthChecks().problems())
@@ -189,7 +178,7 @@ class PayloadStoreTest {
               context.commit();
               return value.substring(0, 1);
             });
-    TestCluster cluster = cluster(Format.FIFTH, type);
+    TestCluster cluster = cluster(type);
     for (int run = 0; run < 10; run++) {
       cluster.submit("w", "r" + run, "\"\"");
       signal(cluster, "r" + run, "go", json(200_000));

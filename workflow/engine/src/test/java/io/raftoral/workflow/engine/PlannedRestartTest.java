@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,20 +9,17 @@ import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.RunTargets;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Request;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A restart from a suggested point repeats no step that has succeeded since the suggestion. */
 class PlannedRestartTest {
   private final OutageCluster cluster = new OutageCluster();
 
-  private RestartPlan planWhileChargeWaits(Rules rules) {
-    var child = rules.type("child", (context, _) -> context.receive("go", String.class));
+  private RestartPlan planWhileChargeWaits() {
+    var child = type("child", (context, _) -> context.receive("go", String.class));
     cluster.run(
-        rules.type(
+        type(
             (context, _) -> {
               var _ = context.startChild(child, "c", "");
               context.signal("c", "go", "");
@@ -37,10 +35,9 @@ class PlannedRestartTest {
     RunTargets.restartAsPlanned(cluster.client, "w", plan, LaterSignals.DELIVER_AGAIN, "once");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aLaterSuccessRefusesThePlanButNotAnExplicitPosition(Rules rules) {
-    RestartPlan plan = planWhileChargeWaits(rules);
+  @Test
+  void aLaterSuccessRefusesThePlanButNotAnExplicitPosition() {
+    RestartPlan plan = planWhileChargeWaits();
     cluster.down.clear();
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
@@ -52,10 +49,9 @@ class PlannedRestartTest {
     cluster.assertBooked("reserve", "charge", "ship", "charge", "ship");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void laterFailuresAndARepeatedRequestAreAccepted(Rules rules) {
-    RestartPlan plan = planWhileChargeWaits(rules);
+  @Test
+  void laterFailuresAndARepeatedRequestAreAccepted() {
+    RestartPlan plan = planWhileChargeWaits();
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     cluster.down.clear();
@@ -68,7 +64,7 @@ class PlannedRestartTest {
 
   @Test
   void anUncommittedSuccessRefusesThePlan() {
-    RestartPlan plan = planWhileChargeWaits(Rules.EDITION_2);
+    RestartPlan plan = planWhileChargeWaits();
     int calls = cluster.calls.size();
     cluster.down.clear();
     cluster.racing.propose(

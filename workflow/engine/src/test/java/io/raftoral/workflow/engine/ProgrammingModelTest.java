@@ -27,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +37,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
 @Tag("quick")
-class ProgrammingModelTest extends EditionScenarios {
+class ProgrammingModelTest extends Scenarios {
   private static Consumer<TestCluster> cancel(boolean terminate) {
     return testCluster -> {
       CompletableFuture<?> done =
@@ -61,17 +60,11 @@ class ProgrammingModelTest extends EditionScenarios {
             context.receive("never", String.class);
             return "no";
           } catch (WorkflowCancelledException cancelled) {
-            Supplier<String> cleanup =
+            return context.shielded(
                 () -> {
                   context.sleep(Duration.ofSeconds(1));
                   return cancelled.getMessage() + context.receive("after", String.class);
-                };
-            return edition == 1
-                ? cleanup.get()
-                : context.shielded(
-                    () -> {
-                      return cleanup.get();
-                    });
+                });
           }
         },
         "not wanted!",
@@ -232,21 +225,13 @@ class ProgrammingModelTest extends EditionScenarios {
   void aChildWhoseIdIsInUseIsNotStartedAndItsParentIsTold() {
     everywhere(
         (context, input) -> {
-          ChildWorkflow<String> conflictingChild;
           try {
-            conflictingChild = context.startChild(CHILD, context.workflowId(), "x");
+            return context.startChild(CHILD, context.workflowId(), "x").id();
           } catch (RefusedException refused) {
             return refused.code().name();
           }
-          try {
-            return conflictingChild.result();
-          } catch (WorkflowFailedException failed) {
-            return failed.failureMessage();
-          }
         },
-        edition == 3
-            ? "ID_IN_USE"
-            : "it was not started: its id belongs to a run that this one has not started");
+        "ID_IN_USE");
   }
 
   @Test
@@ -335,16 +320,13 @@ class ProgrammingModelTest extends EditionScenarios {
     testCluster.settle();
     testCluster.crashAll();
     for (int node = 1; node <= 3; node++) {
-      testCluster.node(node).registered =
-          List.of(edition == 3 ? SingleAttempts.of(changed) : changed);
+      testCluster.node(node).registered = List.of(SingleAttempts.of(changed));
       testCluster.restart(node);
     }
     testCluster.elect(1);
     testCluster.settle();
-    if (edition == 3) {
-      // Newer formats use a marker only once all members have announced the code.
-      testCluster.announceAll();
-    }
+    // A marker takes its new path only once all members have announced the code.
+    testCluster.announceAll();
     testCluster.submit("w", "w2", "\"in\"");
     testCluster.settle();
     for (String id : List.of("w", "w2")) {
@@ -417,8 +399,7 @@ class ProgrammingModelTest extends EditionScenarios {
         .as("attempts within 30 s, with backoffs of 4-6 s, 8-12 s and 16-24 s")
         .isBetween(3, 4);
     assertThat(calls.stream().map(call -> call.context().operationKey()).distinct()).hasSize(1);
-    assertThat(calls.stream().map(call -> call.context().idempotencyKey()).distinct())
-        .hasSize(edition == 3 ? 1 : calls.size());
+    assertThat(calls.stream().map(call -> call.context().idempotencyKey()).distinct()).hasSize(1);
     assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 

@@ -38,6 +38,10 @@ final class RacingCluster {
       this.rules = rules;
     }
 
+    OldRules stored() {
+      return rules;
+    }
+
     /** Whether these rules include those that edition 2 introduced. */
     boolean includeEdition2() {
       return rules.edition() >= 2;

@@ -37,6 +37,11 @@ record SingleAttempts<I, O>(WorkflowCode<I, O> code) implements WorkflowCode<I, 
         .withOldRules(type.oldRules());
   }
 
+  /** Returns the code that the test wrote, which identifies its build. */
+  static WorkflowCode<?, ?> unwrapped(WorkflowType<?, ?> type) {
+    return type.code() instanceof SingleAttempts<?, ?> wrapper ? wrapper.code : type.code();
+  }
+
   @Override
   public O run(WorkflowContext context, I input) throws Exception {
     InvocationHandler handler =

@@ -128,15 +128,15 @@ final class StyledPrograms {
       }
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String hotel(String city) {
       return "hotel in " + city;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void cancel(String booking) {}
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String flight(String city) {
       throw new IllegalStateException(city + " is full");
     }
@@ -166,6 +166,7 @@ final class StyledPrograms {
                                     context
                                         .<String>sideEffect(
                                             "hotel", String.class, call -> "hotel in " + city)
+                                        .withTimeout(Duration.ofHours(1))
                                         .call())
                         .toList());
             for (String hotel : hotels) {
@@ -173,6 +174,7 @@ final class StyledPrograms {
                   () ->
                       context
                           .<@Nullable Void>sideEffect("cancel", Void.class, call -> null)
+                          .withTimeout(Duration.ofHours(1))
                           .call());
               List<String> more = new ArrayList<>(booked.get());
               more.add(hotel);
@@ -185,6 +187,7 @@ final class StyledPrograms {
                     call -> {
                       throw new IllegalStateException(cities.getLast() + " is full");
                     })
+                .withTimeout(Duration.ofHours(1))
                 .call();
           });
     } catch (io.raftoral.workflow.SideEffectFailedException full) {

@@ -93,7 +93,8 @@ final class TestCluster {
    * The fingerprints that nodes announce for their types. Lambdas of one class share theirs by
    * default.
    */
-  ToIntFunction<WorkflowType<?, ?>> fingerprints = type -> CodeFingerprint.of(type.code());
+  ToIntFunction<WorkflowType<?, ?>> fingerprints =
+      type -> CodeFingerprint.of(SingleAttempts.unwrapped(type));
 
   /** A node's engine, storage and injected faults. */
   final class TestNode {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.PayloadException;
@@ -9,7 +10,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
@@ -28,10 +29,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Open runs of format 6 continue, whichever release has checked their values. Here, code throws the
- * refusals of 0.6.0; {@code UnhappyPathsIT} records them with that release.
+ * Stored runs of format 6 continue, whichever release has checked their values. Here, code throws
+ * the refusals of 0.6.0; {@code UnhappyPathsIT} records them with that release.
  */
-class EarlierValueChecksTest {
+class StoredValueChecksTest {
   static final class Address {
     private @Nullable String country;
 
@@ -69,7 +70,7 @@ class EarlierValueChecksTest {
 
   private WorkflowType<String, String> catching(
       Consumer<WorkflowContext> assignment, boolean storesMessage, String step) {
-    return Rules.EDITION_2.type(
+    return type(
         (context, _) -> {
           String outcome = "accepted";
           String message = "";
@@ -87,18 +88,22 @@ class EarlierValueChecksTest {
         });
   }
 
+  private static RacingCluster stored(int format, WorkflowType<?, ?> type) {
+    return new RacingCluster(type.withOldRules(OldRules.EDITION_2.inFormat(format)));
+  }
+
   private RacingCluster upgraded(int format, boolean wasRefused, String nextStep) {
     RacingCluster cluster =
-        new RacingCluster(
+        stored(
                 format,
                 catching(
                     wasRefused
-                        ? EarlierValueChecksTest::refuse
-                        : EarlierValueChecksTest::assignAddress,
+                        ? StoredValueChecksTest::refuse
+                        : StoredValueChecksTest::assignAddress,
                     false,
                     "charge"))
             .start();
-    cluster.deployed.deploy(catching(EarlierValueChecksTest::assignAddress, false, nextStep));
+    cluster.deployed.deploy(catching(StoredValueChecksTest::assignAddress, false, nextStep));
     return cluster;
   }
 
@@ -118,8 +123,7 @@ class EarlierValueChecksTest {
   @Test
   void aRefusalKeepsTheWordsThatALaterStepHasStored() {
     RacingCluster cluster =
-        new RacingCluster(Format.SIXTH, catching(EarlierValueChecksTest::refuse, true, "charge"))
-            .start();
+        stored(Format.SIXTH, catching(StoredValueChecksTest::refuse, true, "charge")).start();
     SortedSet<String> reversed = new TreeSet<>(List.of("a", "b")).reversed();
     cluster.deployed.deploy(
         catching(
@@ -160,10 +164,8 @@ class EarlierValueChecksTest {
   @Test
   void aSubstituteIsRecognizedIfTheUpgradeAlsoChangesTheCode() {
     RacingCluster cluster =
-        new RacingCluster(
-                Format.SIXTH, Rules.EDITION_2.type((context, _) -> substituting(context, true)))
-            .start();
-    cluster.deployed.deploy(Rules.EDITION_2.type((context, _) -> substituting(context, false)));
+        stored(Format.SIXTH, type((context, _) -> substituting(context, true))).start();
+    cluster.deployed.deploy(type((context, _) -> substituting(context, false)));
 
     assertFinishes(cluster, "refused FR");
   }
@@ -176,14 +178,14 @@ class EarlierValueChecksTest {
   @Test
   void aRestartDoesNotMistakeTheNewEncodingOfExceptionsForNondeterminism() {
     var type =
-        Rules.EDITION_2.type(
+        type(
             (context, _) -> {
               Attempt attempt = new Attempt(new Declined("no funds"));
               context.replicated("last", Attempt.class, attempt).set(attempt);
               RacingCluster.call(context, ledger, "charge");
               return context.receive("go", String.class);
             });
-    RacingCluster cluster = new RacingCluster(Format.SIXTH, type).start();
+    RacingCluster cluster = stored(Format.SIXTH, type).start();
     cluster.cancel();
     cluster.deployed.deploy(type);
     cluster.deployed.execute(new Request.Restart("w", 2, 0, "restart"));
@@ -191,7 +193,7 @@ class EarlierValueChecksTest {
     assertFinishes(cluster, "");
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Moving {
     private final BooleanSupplier refuses;
     private String status = "accepted";
@@ -225,8 +227,7 @@ class EarlierValueChecksTest {
   @CsvSource({"DE, COMPLETED", "FR, RUNNING"})
   void aQueryReplaysARefusedContinuation(String country, RunStatus status) {
     RacingCluster cluster =
-        new RacingCluster(
-            Format.SIXTH, DeployedCluster.build(Moving.class, (BooleanSupplier) () -> true));
+        stored(Format.SIXTH, DeployedCluster.build(Moving.class, (BooleanSupplier) () -> true));
     cluster.deployed.start("w", "{'country':'" + country + "'}");
     cluster.deployed.deploy(DeployedCluster.build(Moving.class, (BooleanSupplier) () -> false));
     assertThat(cluster.run().summary().status()).isEqualTo(status);
