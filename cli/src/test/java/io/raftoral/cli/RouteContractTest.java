@@ -23,7 +23,6 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,34 +58,32 @@ class RouteContractTest {
   /** Adds up its signals and updates. */
   private static final WorkflowType<Integer, Integer> ACCOUNT =
       WorkflowType.of(
-              "account",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, opening) -> {
-                var balance = context.replicated("balance", Integer.class, opening);
-                context.onSignal(
-                    "deposit", Integer.class, cents -> balance.set(balance.get() + cents));
-                context.onUpdate(
-                    "add",
-                    Integer.class,
-                    Integer.class,
-                    cents -> {
-                      balance.set(balance.get() + cents);
-                      return balance.get();
-                    });
-                context.onUpdate(
-                    "addSlowly",
-                    Integer.class,
-                    Integer.class,
-                    cents -> {
-                      balance.set(balance.get() + cents);
-                      context.sleep(Duration.ofDays(1));
-                      return balance.get();
-                    });
-                return context.receive("close", Integer.class);
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "account",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, opening) -> {
+            var balance = context.replicated("balance", Integer.class, opening);
+            context.onSignal("deposit", Integer.class, cents -> balance.set(balance.get() + cents));
+            context.onUpdate(
+                "add",
+                Integer.class,
+                Integer.class,
+                cents -> {
+                  balance.set(balance.get() + cents);
+                  return balance.get();
+                });
+            context.onUpdate(
+                "addSlowly",
+                Integer.class,
+                Integer.class,
+                cents -> {
+                  balance.set(balance.get() + cents);
+                  context.sleep(Duration.ofDays(1));
+                  return balance.get();
+                });
+            return context.receive("close", Integer.class);
+          });
 
   private static final ThreadLocal<String> TENANT = ThreadLocal.withInitial(() -> "nobody");
 

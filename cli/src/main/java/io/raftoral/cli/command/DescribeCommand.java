@@ -10,6 +10,8 @@ import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.Scheduling;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.base.ShellWords;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -67,13 +69,14 @@ final class DescribeCommand implements Callable<Integer> {
     RunDescription runDescription = run == 0 ? cluster.describe(id) : cluster.describe(id, run);
     List<RunThread> threads =
         stack && runDescription.summary().endedAt() == null ? cluster.threads(id) : List.of();
-    String scheduler =
-        cluster.scheduling(id, runDescription.summary().run()).name().toLowerCase(Locale.ROOT);
+    Scheduling scheduling = cluster.scheduling(id, runDescription.summary().run());
     int edition = cluster.edition(id, runDescription.summary().run());
     List<RunWarning> warnings = cluster.warnings(id, runDescription.summary().run());
     if (client.json()) {
       ObjectNode json =
-          json(runDescription, threads).put("scheduler", scheduler).put("edition", edition);
+          json(runDescription, threads)
+              .put("scheduler", scheduling.name().toLowerCase(Locale.ROOT))
+              .put("edition", edition);
       ArrayNode array = json.putArray("warnings");
       warnings.forEach(
           each ->
@@ -88,7 +91,8 @@ final class DescribeCommand implements Callable<Integer> {
           runDescription.activities().stream().anyMatch(each -> each.failingSince() != null);
       print(
           runDescription,
-          edition == 1 ? scheduler : scheduler + ", edition " + edition,
+          edition,
+          scheduling,
           warnings,
           isFailing ? FailingCommand.groupsIfRecorded(cluster, id) : List.of());
       print(threads);
@@ -98,7 +102,8 @@ final class DescribeCommand implements Callable<Integer> {
 
   private void print(
       RunDescription runDescription,
-      String scheduler,
+      int edition,
+      Scheduling scheduling,
       List<RunWarning> warnings,
       List<FailingStepGroup> failing) {
     DetailTable details = new DetailTable();
@@ -115,7 +120,12 @@ final class DescribeCommand implements Callable<Integer> {
     details.add(
         "type",
         runDescription.summary().type() + ", version " + runDescription.summary().version());
-    details.add("scheduler", scheduler);
+    if (edition < RecordedRule.CURRENT_EDITION) {
+      details.add("edition", String.valueOf(edition));
+    }
+    if (scheduling == Scheduling.THREADS) {
+      details.add("scheduler", "threads");
+    }
     details.add("status", RunRows.status(runDescription.summary()));
     for (RunWarning warning : warnings) {
       details.add(

@@ -68,7 +68,7 @@ final class DemoCluster implements AutoCloseable {
     DemoObserver.Listener listener = observer.listener();
     NodeBuilder builder =
         Raftoral.node(name)
-            .bootstrap(BootstrapPolicy.MAJORITY) // Independent of the samples' edition.
+            .bootstrap(BootstrapPolicy.MAJORITY)
             .bootstrapWait(Duration.ZERO)
             .cluster(CLUSTER)
             .listen(address(name))

@@ -88,7 +88,7 @@ final class NodeCommand implements Callable<Integer> {
           "Override members' addresses on this node, after they have moved: n4=host:port,n5=host:port.")
   private @Nullable String addresses;
 
-  // Never unset: released scripts start two of three nodes, whatever the samples' edition is.
+  // Unlike the library's default, because released scripts start two of three nodes.
   @Option(
       names = "--bootstrap",
       converter = BootstrapArgument.class,

@@ -5,13 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,7 +49,10 @@ class BlockedRunCommandsTest {
             String.class,
             String.class,
             (context, input) -> {
-              context.sideEffect("charge", String.class, call -> "charged").call();
+              context
+                  .sideEffect("charge", String.class, call -> "charged")
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call();
               if (!fixed.contains(context.workflowId())) {
                 throw new NullPointerException("no address");
               }
@@ -71,6 +75,8 @@ class BlockedRunCommandsTest {
                           }
                           return "same key";
                         })
+                    .withTimeout(Duration.ofMinutes(1))
+                    .withRetry(RetryPolicy.NONE)
                     .call());
     WorkflowType<String, String> batch =
         WorkflowType.of(
@@ -91,29 +97,30 @@ class BlockedRunCommandsTest {
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(data)
-            .register(item.withOldRules(OldRules.EDITION_2))
-            .register(batch.withOldRules(OldRules.EDITION_2))
+            .register(item)
+            .register(batch)
             .register(order.withSuspendOn(List.of(NullPointerException.class)))
             .register(
                 WorkflowType.of(
-                        "patient",
-                        1,
-                        String.class,
-                        String.class,
-                        (context, _) ->
-                            context
-                                .sideEffect(
-                                    "charge",
-                                    String.class,
-                                    call -> {
-                                      if (fixed.add(call.operationKey())) {
-                                        throw new IllegalStateException("504");
-                                      }
-                                      return "same key";
-                                    })
-                                .thenWait()
-                                .call())
-                    .withOldRules(OldRules.EDITION_2))
+                    "patient",
+                    1,
+                    String.class,
+                    String.class,
+                    (context, _) ->
+                        context
+                            .sideEffect(
+                                "charge",
+                                String.class,
+                                call -> {
+                                  if (fixed.add(call.operationKey())) {
+                                    throw new IllegalStateException("504");
+                                  }
+                                  return "same key";
+                                })
+                            .withTimeout(Duration.ofMinutes(1))
+                            .withRetry(RetryPolicy.NONE)
+                            .thenWait()
+                            .call()))
             .start();
   }
 

@@ -35,7 +35,7 @@ class DeploymentCommandsIT {
   private static final class Old implements WorkflowCode<String, String> {
     @Override
     public String run(WorkflowContext context, String input) {
-      context.sideEffect("charge", String.class, _ -> "").call();
+      context.sideEffect("charge", String.class, _ -> "").withTimeout(Duration.ofMinutes(1)).call();
       return context.receive("ship", String.class);
     }
   }
@@ -43,7 +43,7 @@ class DeploymentCommandsIT {
   private static final class Incompatible implements WorkflowCode<String, String> {
     @Override
     public String run(WorkflowContext context, String input) {
-      context.sideEffect("debit", String.class, _ -> "").call();
+      context.sideEffect("debit", String.class, _ -> "").withTimeout(Duration.ofMinutes(1)).call();
       return context.changed("express") ? "sent" : context.receive("ship", String.class);
     }
   }

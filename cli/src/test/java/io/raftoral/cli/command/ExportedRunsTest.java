@@ -41,7 +41,11 @@ class ExportedRunsTest {
           (context, size) -> {
             context
                 .replicated("card", String.class, "")
-                .set(context.<String>sideEffect("charge", String.class, _ -> "visa-4711").call());
+                .set(
+                    context
+                        .<String>sideEffect("charge", String.class, _ -> "visa-4711")
+                        .withTimeout(Duration.ofMinutes(1))
+                        .call());
             // More than one page of history.
             for (int i = 0; i < 1_010; i++) {
               var _ = context.now();

@@ -14,7 +14,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import io.raftoral.workflow.node.Measurements;
@@ -64,6 +63,8 @@ class MonitoringTest {
           String.class,
           (run, input) ->
               run.sideEffect("charge", String.class, call -> "receipt".substring(input.length()))
+                  .withTimeout(Duration.ofMinutes(1))
+                  .withRetry(RetryPolicy.NONE)
                   .thenWait()
                   .call());
 
@@ -81,20 +82,20 @@ class MonitoringTest {
 
   private static final WorkflowType<String, String> LOST_REPLY =
       WorkflowType.of(
-              "lost-reply",
-              1,
-              String.class,
-              String.class,
-              (run, _) ->
-                  run.<String>sideEffect(
-                          "charge",
-                          String.class,
-                          _ -> {
-                            throw new SocketException("Connection reset");
-                          })
-                      .withDelivery(Delivery.AT_MOST_ONCE)
-                      .call())
-          .withOldRules(OldRules.EDITION_2);
+          "lost-reply",
+          1,
+          String.class,
+          String.class,
+          (run, _) ->
+              run.<String>sideEffect(
+                      "charge",
+                      String.class,
+                      _ -> {
+                        throw new SocketException("Connection reset");
+                      })
+                  .withTimeout(Duration.ofMinutes(1))
+                  .withDelivery(Delivery.AT_MOST_ONCE)
+                  .call());
 
   @TempDir private Path directory;
 

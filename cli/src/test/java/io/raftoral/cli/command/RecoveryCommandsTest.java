@@ -40,19 +40,19 @@ class RecoveryCommandsTest {
       WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
   private static final WorkflowType<String, String> CHARGE =
       WorkflowType.of(
-              "charge",
-              1,
-              String.class,
-              String.class,
-              (context, _) -> {
-                String key =
-                    context
-                        .sideEffect("charge", String.class, effect -> effect.operationKey())
-                        .call();
-                context.replicated("key", String.class, "").set(key);
-                return context.receive("end", String.class);
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "charge",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> {
+            String key =
+                context
+                    .sideEffect("charge", String.class, effect -> effect.operationKey())
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
+            context.replicated("key", String.class, "").set(key);
+            return context.receive("end", String.class);
+          });
 
   @TempDir private Path directory;
 
@@ -63,8 +63,7 @@ class RecoveryCommandsTest {
           .withOldRules(OldRules.THREADS);
 
   private final WorkflowType<String, String> order =
-      WorkflowType.of("order", 1, String.class, String.class, this::order)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("order", 1, String.class, String.class, this::order);
 
   private String order(WorkflowContext context, String id) {
     var state = context.replicated("state", String.class, "");
@@ -82,8 +81,7 @@ class RecoveryCommandsTest {
   }
 
   private final WorkflowType<String, String> payment =
-      WorkflowType.of("payment", 1, String.class, String.class, this::pay)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("payment", 1, String.class, String.class, this::pay);
 
   private String pay(WorkflowContext context, String id) {
     if (id.equals("parent")) {
@@ -99,6 +97,7 @@ class RecoveryCommandsTest {
               }
               return "paid";
             })
+        .withTimeout(Duration.ofMinutes(1))
         .withRetry(RetryPolicy.exponential(2, Duration.ofHours(1)))
         .call();
   }
@@ -147,6 +146,7 @@ class RecoveryCommandsTest {
               ledger.add(entry);
               return effect.operationKey();
             })
+        .withTimeout(Duration.ofMinutes(1))
         .call();
   }
 
@@ -314,7 +314,7 @@ class RecoveryCommandsTest {
   }
 
   @Test
-  void aRunWithOpenThreadsIsResolvedWithoutRepeatingItsKeptSteps() {
+  void aStoredThreadsRunWithOpenBranchesIsResolvedWithoutRepeatingItsKeptSteps() {
     List<String> ids = List.of("all", "limited", "race", "nested");
     try (RaftoralNode node = start("old")) {
       ids.forEach(id -> node.client().start(parallel, id, id));

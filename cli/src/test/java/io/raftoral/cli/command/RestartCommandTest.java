@@ -14,6 +14,7 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -48,19 +49,19 @@ class RestartCommandTest {
           });
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void validate() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void charge() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void refund() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void wrap() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     String ship() {
       throw new IllegalStateException("no courier");
     }

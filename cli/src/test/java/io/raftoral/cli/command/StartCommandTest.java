@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,28 +21,27 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StartCommandTest {
   private static final WorkflowType<Integer, String> SUM =
       WorkflowType.<Integer, String>of(
-              "sum",
-              1,
-              Integer.class,
-              String.class,
-              (context, first) -> {
-                var sum = context.replicated("sum", Integer.class, first);
-                context.<Integer, Integer>onUpdate(
-                    "add",
-                    Integer.class,
-                    Integer.class,
-                    amount -> {
-                      if (amount < 0) {
-                        throw new IllegalArgumentException("negative");
-                      }
-                    },
-                    amount -> {
-                      sum.set(sum.get() + amount);
-                      return sum.get();
-                    });
-                return context.receive("end", String.class);
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "sum",
+          1,
+          Integer.class,
+          String.class,
+          (context, first) -> {
+            var sum = context.replicated("sum", Integer.class, first);
+            context.<Integer, Integer>onUpdate(
+                "add",
+                Integer.class,
+                Integer.class,
+                amount -> {
+                  if (amount < 0) {
+                    throw new IllegalArgumentException("negative");
+                  }
+                },
+                amount -> {
+                  sum.set(sum.get() + amount);
+                  return sum.get();
+                });
+            return context.receive("end", String.class);
+          });
 
   private RaftoralNode node;
 

@@ -10,7 +10,6 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +71,11 @@ final class DrillService {
           "subscription",
           (context, _) -> {
             context.onSignal("renew", String.class, item -> book(context, item));
-            context.sideEffect("charge", String.class, effect -> charge(effect, "fee")).call();
+            context
+                .sideEffect("charge", String.class, effect -> charge(effect, "fee"))
+                .withTimeout(Duration.ofMinutes(1))
+                .withRetry(RetryPolicy.NONE)
+                .call();
             return context.receive("message", String.class);
           });
 
@@ -200,6 +203,7 @@ final class DrillService {
               }
               return body.apply(effect);
             })
+        .withTimeout(Duration.ofMinutes(1))
         .withRetry(RetryPolicy.exponential(10, Duration.ofMillis(50)))
         .call();
   }
@@ -230,7 +234,6 @@ final class DrillService {
   }
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.EDITION_2);
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 }

@@ -10,6 +10,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -37,6 +38,7 @@ final class LongEffectsNode {
   private static String longRunning(WorkflowContext context, String delivery) {
     return context
         .sideEffect("work", String.class, LongEffectsNode::work)
+        .withTimeout(Duration.ofHours(1))
         .withDelivery(Delivery.valueOf(delivery))
         .call();
   }

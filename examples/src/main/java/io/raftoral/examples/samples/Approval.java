@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Asks each approver in turn for a decision, with a timeout. The request is rejected if nobody
  * responds.
  */
-@DistributedWorkflow(name = "approval", edition = 3)
+@DistributedWorkflow(name = "approval")
 public class Approval {
   /**
    * An approval request.

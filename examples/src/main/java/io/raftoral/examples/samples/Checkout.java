@@ -13,7 +13,7 @@ import java.time.Duration;
  * Charges a card and ships the order. A declined payment is retried every ten minutes, or as soon
  * as the customer supplies another card. If the run fails or is cancelled, the order is refunded.
  */
-@DistributedWorkflow(name = "checkout", edition = 3)
+@DistributedWorkflow(name = "checkout")
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Checkout {
   /**

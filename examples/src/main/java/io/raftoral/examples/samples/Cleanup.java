@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 
 /** A nightly cleanup, which may still be running when the next one is due. */
-@DistributedWorkflow(name = "cleanup", edition = 3)
+@DistributedWorkflow(name = "cleanup")
 public class Cleanup {
   /** Deleting expired files twice does no harm, so it needs no idempotency key. */
   public interface Storage {

@@ -15,7 +15,7 @@ import java.time.Duration;
 final class FirstVersions {
   private FirstVersions() {}
 
-  @DistributedWorkflow(name = "money-transfer", edition = 3)
+  @DistributedWorkflow(name = "money-transfer")
   static class Transfers {
     private final MoneyTransfer.Bank bank;
 
@@ -51,7 +51,7 @@ final class FirstVersions {
   }
 
   /** Moves to the current version when it continues as new. */
-  @DistributedWorkflow(name = "subscription", edition = 3)
+  @DistributedWorkflow(name = "subscription")
   static class Subscriptions {
     private final Subscription.Billing billing;
     private String customer = "";

@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 
 /** One letter of a {@link Newsletter}. */
-@DistributedWorkflow(name = "letter", edition = 3)
+@DistributedWorkflow(name = "letter")
 public class Letter {
   /** The mail service, which executes each idempotency key once. */
   public interface Mailer {

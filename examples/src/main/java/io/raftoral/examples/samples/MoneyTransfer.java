@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 
 /** Moves money from one account to another, or leaves both as they were. */
-@DistributedWorkflow(name = "money-transfer", version = 2, edition = 3)
+@DistributedWorkflow(name = "money-transfer", version = 2)
 @SideEffectDefaults(timeout = "10s")
 public class MoneyTransfer {
   /**

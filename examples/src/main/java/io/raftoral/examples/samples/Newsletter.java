@@ -11,7 +11,7 @@ import java.util.List;
  * Starts one child workflow per subscriber, and counts the delivered letters. A run can have 25,000
  * children.
  */
-@DistributedWorkflow(name = "newsletter", edition = 3)
+@DistributedWorkflow(name = "newsletter")
 public class Newsletter {
   /**
    * A newsletter issue. Its recipients are {@code subscriber-0}, {@code subscriber-1} and so on.

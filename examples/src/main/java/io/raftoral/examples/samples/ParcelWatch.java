@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
 /** Polls a carrier every five minutes until a parcel is delivered. */
-@DistributedWorkflow(name = "parcel-watch", edition = 3)
+@DistributedWorkflow(name = "parcel-watch")
 public class ParcelWatch {
   /**
    * The parcel to track.

@@ -42,7 +42,6 @@ public final class Purchase {
   /** Returns the workflow type. */
   public static WorkflowType<Request, Answer> type() {
     return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Purchase::run)
-        .withEdition(3)
         .withSearchable("item", "amountCents");
   }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>In application code, a side effect's retry policy does the same in one line. Prefer it: each
  * iteration here has its own idempotency key, so this loop suits only calls that change nothing.
  */
-@DistributedWorkflow(name = RetryLoop.TYPE, edition = 3)
+@DistributedWorkflow(name = RetryLoop.TYPE)
 public final class RetryLoop {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "retry-loop";

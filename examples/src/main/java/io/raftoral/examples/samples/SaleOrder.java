@@ -10,7 +10,7 @@ import io.raftoral.workflow.annotation.SideEffectDefaults;
  * cluster. If orders are started in a queue that allows one run per key, each customer's orders are
  * paid in sequence.
  */
-@DistributedWorkflow(name = SaleOrder.TYPE, edition = 3)
+@DistributedWorkflow(name = SaleOrder.TYPE)
 @SideEffectDefaults(timeout = "10s")
 public class SaleOrder {
   /** The name under which the workflow is registered. */

@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Queries the sales of all regions in parallel, and combines the results (fan-out, fan-in). */
-@DistributedWorkflow(name = "sales-report", edition = 3)
+@DistributedWorkflow(name = "sales-report")
 @SideEffectDefaults(timeout = "10s")
 public class SalesReport {
   /** The sales of one region. */

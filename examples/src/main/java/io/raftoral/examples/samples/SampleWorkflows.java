@@ -24,25 +24,33 @@ public final class SampleWorkflows {
   public static List<WorkflowType<?, ?>> all(Ledger ledger, Duration latency) {
     FakeServices services = new FakeServices(ledger);
     return List.of(
-        WorkflowType.of(OrderFulfilment.class, new FakeShop(ledger, latency)),
-        WorkflowType.of(Checkout.class, services),
-        WorkflowType.of(TripBooking.class, services),
-        WorkflowType.of(Approval.class, services),
-        WorkflowType.of(Subscription.class, services),
-        WorkflowType.of(SalesReport.class, services),
-        WorkflowType.of(MoneyTransfer.class, services),
-        WorkflowType.of(ParcelWatch.class, services),
+        withStepDefaults(WorkflowType.of(OrderFulfilment.class, new FakeShop(ledger, latency))),
+        withStepDefaults(WorkflowType.of(Checkout.class, services)),
+        withStepDefaults(WorkflowType.of(TripBooking.class, services)),
+        withStepDefaults(WorkflowType.of(Approval.class, services)),
+        withStepDefaults(WorkflowType.of(Subscription.class, services)),
+        withStepDefaults(WorkflowType.of(SalesReport.class, services)),
+        withStepDefaults(WorkflowType.of(MoneyTransfer.class, services)),
+        withStepDefaults(WorkflowType.of(ParcelWatch.class, services)),
         WorkflowType.of(Newsletter.class),
         WorkflowType.of(Letter.class, services),
-        WorkflowType.of(Cleanup.class, services),
-        WorkflowType.of(SaleOrder.class, services),
+        withStepDefaults(WorkflowType.of(Cleanup.class, services)),
+        withStepDefaults(WorkflowType.of(SaleOrder.class, services)),
         RetryLoop.type((call, request, retry) -> unreliableApi(ledger, call, request, retry)),
-        Counter.type(ledger),
-        WorkflowType.of(FirstVersions.Transfers.class, services),
-        WorkflowType.of(FirstVersions.Subscriptions.class, services),
+        withStepDefaults(Counter.type(ledger)),
+        withStepDefaults(WorkflowType.of(FirstVersions.Transfers.class, services)),
+        withStepDefaults(WorkflowType.of(FirstVersions.Subscriptions.class, services)),
         Sleeper.type(),
-        Purchase.type(),
-        Errand.type(ledger));
+        Purchase.type().withDefaultRetriesAccepted(),
+        withStepDefaults(Errand.type(ledger)));
+  }
+
+  /**
+   * Keeps the default retries and keys that releases 0.9.0 and 0.10.0 gave to a sample's older
+   * stored runs, whose steps may be retrying. New runs do not need it.
+   */
+  private static WorkflowType<?, ?> withStepDefaults(WorkflowType<?, ?> sample) {
+    return sample.withEdition(3);
   }
 
   /** Fails the requested number of times, and then succeeds. */

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 
 /** Sleeps and returns the actual duration, which is longer if the cluster was down. */
-@DistributedWorkflow(name = Sleeper.TYPE, edition = 3)
+@DistributedWorkflow(name = Sleeper.TYPE)
 public final class Sleeper {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "sleeper";

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Charges a customer every thirty days until the subscription is cancelled or the card is declined.
  * Each period is a run of its own.
  */
-@DistributedWorkflow(name = "subscription", version = 2, edition = 3)
+@DistributedWorkflow(name = "subscription", version = 2)
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)
 public class Subscription {
   /**

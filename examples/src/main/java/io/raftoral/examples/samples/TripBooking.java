@@ -11,7 +11,7 @@ import java.util.List;
  * A saga that books a hotel, a flight and a car. If one is unavailable, it cancels the earlier
  * bookings in reverse order.
  */
-@DistributedWorkflow(name = "trip-booking", edition = 3)
+@DistributedWorkflow(name = "trip-booking")
 @SideEffectDefaults(timeout = "10s")
 public class TripBooking {
   /**

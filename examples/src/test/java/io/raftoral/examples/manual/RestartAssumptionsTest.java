@@ -17,7 +17,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** The log lines that UPGRADING.md promises for suggested restarts. */
 @Isolated // replaces System.err
 class RestartAssumptionsTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Order {
     public boolean run(boolean mustShip) {
       return Workflow.saga(
@@ -36,13 +36,13 @@ class RestartAssumptionsTest {
           });
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void alert() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void charge() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m", notOn = IllegalStateException.class)
     void ship() {
       throw new IllegalStateException("down");
     }

@@ -7,6 +7,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The annotated samples continue the runs of their plain API predecessors in 0.5.0. */
+/** The annotated samples continue the stored runs of their plain API predecessors in 0.5.0. */
 class ReleasedSamplesTest {
   private static final long DAY_MS = Duration.ofDays(1).toMillis();
   private static final WorkflowType<Sleeper.Request, Sleeper.Answer> SLEEPER =
@@ -29,10 +30,14 @@ class ReleasedSamplesTest {
           ReleasedSamplesTest::retry);
 
   @RegisterExtension
-  final SimulatedCluster cluster = SimulatedCluster.of(3).register(SLEEPER, RETRY_LOOP).build();
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3)
+          .register(
+              SLEEPER.withOldRules(OldRules.EDITION_1), RETRY_LOOP.withOldRules(OldRules.EDITION_1))
+          .build();
 
   @Test
-  void openRunsContinue() {
+  void storedRunsContinue() {
     var sleeper = cluster.start(SLEEPER, "s", new Sleeper.Request(3 * DAY_MS));
     var loop = cluster.start(RETRY_LOOP, "r", new RetryLoop.Request("api", 3, 5, DAY_MS));
     cluster.advance(Duration.ofHours(36));
@@ -61,7 +66,10 @@ class ReleasedSamplesTest {
     while (result.get() == null && count.get() <= request.maxRetries()) {
       try {
         result.set(
-            context.sideEffect("call-api", String.class, _ -> call(request, count.get())).call());
+            context
+                .sideEffect("call-api", String.class, _ -> call(request, count.get()))
+                .withTimeout(Duration.ofMinutes(1))
+                .call());
       } catch (SideEffectFailedException e) {
         count.update(n -> n + 1);
         context.sleep(Duration.ofMillis(request.backoffMs()));

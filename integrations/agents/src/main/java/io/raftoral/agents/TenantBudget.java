@@ -6,7 +6,6 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -57,7 +56,8 @@ public record TenantBudget(
                     ? context.continueAsNew(new Account(spent.get(), account.until()))
                     : spent.get();
               })
-          .withOldRules(OldRules.EDITION_1);
+          // It has no side effects, and an application could not add this for its stored runs.
+          .withDefaultRetriesAccepted();
 
   private static final String SPENT = "spent";
   private static final String ADD = "add";

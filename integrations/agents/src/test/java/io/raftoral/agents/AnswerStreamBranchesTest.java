@@ -3,7 +3,6 @@ package io.raftoral.agents;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.junit.VirtualCluster;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
@@ -15,8 +14,6 @@ import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A stream has each response of the main branch and its handlers once, and none of a fork. */
 @Timeout(120)
@@ -35,15 +32,9 @@ class AnswerStreamBranchesTest {
     return ask(answer);
   }
 
-  private static WorkflowType<String, String> agent(
-      Scheduling scheduling, Function<WorkflowContext, String> code) {
-    var type =
-        WorkflowType.<String, String>of(
-            "agent", 1, String.class, String.class, (context, _) -> code.apply(context));
-    return scheduling == Scheduling.THREADS
-        ? type.withOldRules(
-            scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1)
-        : type.withOldRules(OldRules.EDITION_2);
+  private static WorkflowType<String, String> agent(Function<WorkflowContext, String> code) {
+    return WorkflowType.of(
+        "agent", 1, String.class, String.class, (context, _) -> code.apply(context));
   }
 
   private static Iterator<String> texts(VirtualCluster cluster) {
@@ -53,21 +44,29 @@ class AnswerStreamBranchesTest {
         .iterator();
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"THREADS", "COOPERATIVE"})
-  void parallelCallsNeitherAppearNorDisplaceAnswers(Scheduling scheduling) {
+  @Test
+  void parallelCallsNeitherAppearNorDisplaceAnswers() {
+    assertOnlyTheMainBranchAnswers(OldRules.NONE);
+  }
+
+  @Test
+  void theParallelCallsOfAStoredThreadsRunDoNotAppearEither() {
+    assertOnlyTheMainBranchAnswers(OldRules.THREADS);
+  }
+
+  private static void assertOnlyTheMainBranchAnswers(OldRules rules) {
     // The widest fork fills more than a run description, and more than a page of the history.
     List<Integer> widths = List.of(2, 1, 210, 2);
     var type =
         agent(
-            scheduling,
-            context -> {
-              for (int width : widths) {
-                researchAndAnswer(context, width, "after " + width);
-                context.receive("next", String.class);
-              }
-              return "";
-            });
+                context -> {
+                  for (int width : widths) {
+                    researchAndAnswer(context, width, "after " + width);
+                    context.receive("next", String.class);
+                  }
+                  return "";
+                })
+            .withOldRules(rules);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "a", "");
       Iterator<String> live = texts(cluster);
@@ -88,7 +87,6 @@ class AnswerStreamBranchesTest {
   void handlersAnswerButTheirParallelCallsDoNot() {
     var type =
         agent(
-            Scheduling.COOPERATIVE,
             context -> {
               context.<String>onSignal(
                   "tell", String.class, text -> researchAndAnswer(context, 1, text));

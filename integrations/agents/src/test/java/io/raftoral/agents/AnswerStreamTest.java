@@ -13,7 +13,6 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -41,37 +40,35 @@ class AnswerStreamTest {
 
   private final WorkflowType<String, String> agent =
       WorkflowType.of(
-              "agent",
-              1,
-              String.class,
-              String.class,
-              (context, question) -> {
-                String first =
-                    CALLS.askAloud(List.of(), this::streamAnswer).messages().getFirst().text();
-                return first
-                    + CALLS
-                        .ask(List.of(), () -> answer(" Anything else?"))
-                        .messages()
-                        .getFirst()
-                        .text();
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "agent",
+          1,
+          String.class,
+          String.class,
+          (context, question) -> {
+            String first =
+                CALLS.askAloud(List.of(), this::streamAnswer).messages().getFirst().text();
+            return first
+                + CALLS
+                    .ask(List.of(), () -> answer(" Anything else?"))
+                    .messages()
+                    .getFirst()
+                    .text();
+          });
 
   /** Continues as new after each model response. */
   private final WorkflowType<Integer, Integer> counter =
       WorkflowType.of(
-              "counter",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, remainingCalls) -> {
-                if (remainingCalls == 0) {
-                  return 0;
-                }
-                var _ = CALLS.ask(List.of(), () -> answer(remainingCalls + "x".repeat(700_000)));
-                return context.continueAsNew(remainingCalls - 1);
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "counter",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, remainingCalls) -> {
+            if (remainingCalls == 0) {
+              return 0;
+            }
+            var _ = CALLS.ask(List.of(), () -> answer(remainingCalls + "x".repeat(700_000)));
+            return context.continueAsNew(remainingCalls - 1);
+          });
 
   private static ModelAnswer answer(String text) {
     return new ModelAnswer(
@@ -144,14 +141,13 @@ class AnswerStreamTest {
   void anAnswerInThePayloadStoreIsStreamedCompletely(@TempDir Path directory) {
     WorkflowType<String, String> type =
         WorkflowType.of(
-                "long",
-                1,
-                String.class,
-                String.class,
-                (context, text) ->
-                    String.valueOf(
-                        CALLS.ask(List.of(), () -> answer(text)).messages().getFirst().text()))
-            .withOldRules(OldRules.EDITION_2);
+            "long",
+            1,
+            String.class,
+            String.class,
+            (context, text) ->
+                String.valueOf(
+                    CALLS.ask(List.of(), () -> answer(text)).messages().getFirst().text()));
     PayloadStore store = PayloadStore.of(ObjectStore.directory(directory)).withThresholdBytes(1024);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).payloadStore(store).open()) {
       String text = cluster.start(type, "a", "x".repeat(2_000)).result();
@@ -164,16 +160,15 @@ class AnswerStreamTest {
   void aSlowSubscriberReceivesTheAnswersOfEveryContinuation() {
     WorkflowType<Integer, Integer> type =
         WorkflowType.<Integer, Integer>of(
-                "talk",
-                1,
-                Integer.class,
-                Integer.class,
-                (context, turn) -> {
-                  var _ = CALLS.ask(List.of(), () -> answer("answer " + turn));
-                  context.sleep(Duration.ofHours(1));
-                  return turn == 4 ? turn : context.continueAsNew(turn + 1);
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "talk",
+            1,
+            Integer.class,
+            Integer.class,
+            (context, turn) -> {
+              var _ = CALLS.ask(List.of(), () -> answer("answer " + turn));
+              context.sleep(Duration.ofHours(1));
+              return turn == 4 ? turn : context.continueAsNew(turn + 1);
+            });
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "a", 1);
       cluster.advance(Duration.ofMinutes(1));

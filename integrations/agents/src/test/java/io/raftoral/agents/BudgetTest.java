@@ -15,7 +15,6 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
@@ -41,65 +40,63 @@ class BudgetTest {
 
   private final WorkflowType<String, String> agent =
       WorkflowType.of(
-              "agent",
-              1,
-              String.class,
-              String.class,
-              (context, task) -> {
-                for (int i = 1; i <= QUESTIONS; i++) {
-                  try {
-                    var _ = calls().ask(List.of(), this::callModel);
-                  } catch (SideEffectFailedException failed) {
-                    if (task.equals("careful") && failed.is(BudgetExceededException.class)) {
-                      return "stopped before question " + i;
-                    }
-                    throw failed;
-                  }
+          "agent",
+          1,
+          String.class,
+          String.class,
+          (context, task) -> {
+            for (int i = 1; i <= QUESTIONS; i++) {
+              try {
+                var _ = calls().ask(List.of(), this::callModel);
+              } catch (SideEffectFailedException failed) {
+                if (task.equals("careful") && failed.is(BudgetExceededException.class)) {
+                  return "stopped before question " + i;
                 }
-                return "done";
-              })
-          .withOldRules(OldRules.EDITION_2);
+                throw failed;
+              }
+            }
+            return "done";
+          });
 
   /** Calls the model once, then continues as new. */
   private final WorkflowType<Integer, String> talk =
       WorkflowType.of(
-              "talk",
-              1,
-              Integer.class,
-              String.class,
-              (context, question) -> {
-                try {
-                  var _ = calls().ask(List.of(), this::callModel);
-                } catch (SideEffectFailedException failed) {
-                  return failed.is(BudgetExceededException.class)
-                      ? "stopped before question " + question
-                      : "failed";
-                }
-                return context.continueAsNew(question + 1);
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "talk",
+          1,
+          Integer.class,
+          String.class,
+          (context, question) -> {
+            try {
+              var _ = calls().ask(List.of(), this::callModel);
+            } catch (SideEffectFailedException failed) {
+              return failed.is(BudgetExceededException.class)
+                  ? "stopped before question " + question
+                  : "failed";
+            }
+            return context.continueAsNew(question + 1);
+          });
 
   /** Calls the model repeatedly within one side effect. */
   private final WorkflowType<String, String> batch =
       WorkflowType.of(
-              "batch",
-              1,
-              String.class,
-              String.class,
-              (context, input) -> {
-                String batchResult =
-                    context
-                        .<String>sideEffect(
-                            "questions", String.class, effect -> callUntilBudgetIsExhausted())
-                        .call();
-                try {
-                  var _ = calls().ask(List.of(), this::callModel);
-                  return batchResult + ", and one more";
-                } catch (SideEffectFailedException failed) {
-                  return batchResult + ", and none more";
-                }
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "batch",
+          1,
+          String.class,
+          String.class,
+          (context, input) -> {
+            String batchResult =
+                context
+                    .<String>sideEffect(
+                        "questions", String.class, effect -> callUntilBudgetIsExhausted())
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
+            try {
+              var _ = calls().ask(List.of(), this::callModel);
+              return batchResult + ", and one more";
+            } catch (SideEffectFailedException failed) {
+              return batchResult + ", and none more";
+            }
+          });
 
   @RegisterExtension
   final SimulatedCluster cluster =

@@ -9,7 +9,6 @@ import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,30 +76,28 @@ class MediaFaultsTest {
   /** Requests an image of the input's length, and uses it in another model call an hour later. */
   private final WorkflowType<Integer, String> painter =
       WorkflowType.of(
-              "painter",
-              1,
-              Integer.class,
-              String.class,
-              (context, chars) -> {
-                String image = text(calls.ask(List.of(), () -> answer("A".repeat(chars))));
-                context.sleep(Duration.ofHours(1));
-                return text(
-                    calls.ask(
-                        List.of(),
-                        () -> answer(String.valueOf(calls.media().restored(image).length()))));
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "painter",
+          1,
+          Integer.class,
+          String.class,
+          (context, chars) -> {
+            String image = text(calls.ask(List.of(), () -> answer("A".repeat(chars))));
+            context.sleep(Duration.ofHours(1));
+            return text(
+                calls.ask(
+                    List.of(),
+                    () -> answer(String.valueOf(calls.media().restored(image).length()))));
+          });
 
   /** Stores a string of the input's length in chat memory, and returns the stored length. */
   private final WorkflowType<Integer, Integer> keeper =
       WorkflowType.of(
-              "keeper",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, chars) ->
-                  calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length())
-          .withOldRules(OldRules.EDITION_2);
+          "keeper",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, chars) ->
+              calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
 
   @RegisterExtension
   final SimulatedCluster cluster =
@@ -247,15 +244,14 @@ class MediaFaultsTest {
         new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(hangingStore);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
-                "keeper",
-                1,
-                Integer.class,
-                Integer.class,
-                (context, chars) ->
-                    withShortTimeout
-                        .keep(".".repeat(chars), (text, change) -> change.apply(text))
-                        .length())
-            .withOldRules(OldRules.EDITION_2);
+            "keeper",
+            1,
+            Integer.class,
+            Integer.class,
+            (context, chars) ->
+                withShortTimeout
+                    .keep(".".repeat(chars), (text, change) -> change.apply(text))
+                    .length());
     try (VirtualCluster singleNode = SimulatedCluster.of(1).register(type).open()) {
       assertThat(singleNode.start(type, "k", 70_000).result()).isEqualTo(70_000);
     }

@@ -11,7 +11,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,12 +45,11 @@ class MissingUsageTest {
       ModelCalls.DEFAULT.withBudgets(new Budgets(PRICES, Budget.UNLIMITED, tenant));
   private final WorkflowType<ModelAnswer, String> agent =
       WorkflowType.of(
-              "agent",
-              1,
-              ModelAnswer.class,
-              String.class,
-              (context, answer) -> calls.ask(List.of(), () -> answer).model())
-          .withOldRules(OldRules.EDITION_2);
+          "agent",
+          1,
+          ModelAnswer.class,
+          String.class,
+          (context, answer) -> calls.ask(List.of(), () -> answer).model());
 
   private RaftoralNode node;
   private int runs;

@@ -9,7 +9,6 @@ import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,12 +19,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when model calls and tool calls are repeated after node crashes and provider errors. */
-@ParameterizedClass(name = "edition {0}")
-@ValueSource(ints = {1, 2})
 @Tag("quick")
 class ModelCallsTest {
   private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
@@ -66,15 +61,9 @@ class ModelCallsTest {
             }
           });
 
-  @RegisterExtension final SimulatedCluster cluster;
-
-  ModelCallsTest(int edition) {
-    cluster =
-        SimulatedCluster.of(3)
-            .register(agent.withOldRules(OldRules.ofEdition(edition)))
-            .reset(calls::clear)
-            .build();
-  }
+  @RegisterExtension
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3).register(agent).reset(calls::clear).build();
 
   private ModelAnswer callModel(String text) {
     calls.add(text);

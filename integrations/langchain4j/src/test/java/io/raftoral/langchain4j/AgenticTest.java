@@ -76,7 +76,7 @@ class AgenticTest {
   }
 
   /** A workflow that combines the researcher and the writer. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Newsroom {
     private final UntypedAgent agents;
 
@@ -127,7 +127,7 @@ class AgenticTest {
   }
 
   /** Uses agentic services without a lint exemption. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Silent {
     private final UntypedAgent agents;
 

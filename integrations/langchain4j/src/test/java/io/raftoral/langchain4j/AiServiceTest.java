@@ -64,7 +64,7 @@ class AiServiceTest {
   }
 
   /** Answers customers, and pays refunds after human approval. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class SupportAgent {
     private final Assistant assistant;
     private final Shop shop;
@@ -101,7 +101,7 @@ class AiServiceTest {
       return Workflow.continueAsNew(question);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String pay(String order, int cents) {
       return shop.refund(order, cents);
     }
@@ -128,7 +128,7 @@ class AiServiceTest {
   }
 
   /** Lets the library call tools on threads of its own. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Hasty {
     private final Assistant assistant;
 

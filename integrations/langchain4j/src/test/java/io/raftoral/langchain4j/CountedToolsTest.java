@@ -41,7 +41,7 @@ class CountedToolsTest {
   private static final String QUESTION = "translate";
 
   /** A workflow whose agent calls a translation tool. */
-  @DistributedWorkflow(edition = 1)
+  @DistributedWorkflow
   public static class Writer {
     private final Assistant assistant;
 

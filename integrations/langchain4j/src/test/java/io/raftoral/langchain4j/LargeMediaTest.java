@@ -64,7 +64,7 @@ class LargeMediaTest {
   }
 
   /** Answers one question per run. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Talk {
     private final DurableServices durable;
     private final ChatMemory memory = MessageWindowChatMemory.withMaxMessages(20);
@@ -95,13 +95,13 @@ class LargeMediaTest {
     }
 
     @Tool("Takes a picture, by a method of the workflow")
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String own() {
       return camera.large().base64Data();
     }
 
     @Tool("What somebody has written")
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String ownNote() {
       return camera.note;
     }
@@ -112,7 +112,7 @@ class LargeMediaTest {
     }
 
     @Tool("A long report")
-    @SideEffect
+    @SideEffect(timeout = "1m")
     StoredText stored() {
       return durable.models().media().put(REPORT);
     }

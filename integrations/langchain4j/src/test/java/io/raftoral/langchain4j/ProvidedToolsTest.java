@@ -42,7 +42,7 @@ class ProvidedToolsTest {
   }
 
   /** Calls the model, then stays open for a day. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Agent {
     private final Helper helper;
 
@@ -63,7 +63,7 @@ class ProvidedToolsTest {
   }
 
   /** Uses a tool server that never responds. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Waiter {
     private final Helper helper;
 

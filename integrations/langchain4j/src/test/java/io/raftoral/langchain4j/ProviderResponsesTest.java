@@ -32,6 +32,7 @@ import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.math.BigDecimal;
 import java.net.URI;
@@ -75,7 +76,7 @@ class ProviderResponsesTest {
               "m", new Prices.Price(BigDecimal.ONE, BigDecimal.TEN, new BigDecimal("0.1"), null)));
 
   /** Holds a conversation of several turns, and returns the last answer. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Conversation {
     private final ChatModel model;
 
@@ -97,7 +98,7 @@ class ProviderResponsesTest {
       return ((AiMessage) messages.getLast()).text();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     String ask(String question) {
       return model.chat(question);
     }

@@ -14,6 +14,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,10 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A conversation that release 0.3.0 recorded still replays and finishes, although its truncated stream would be rejected today. */
+/**
+ * A conversation that release 0.3.0 recorded still replays and finishes, although its truncated
+ * stream would be rejected today.
+ */
 class Release030ConversationTest {
   private static final Path BACKUP = Path.of("src/test/resources/conversation-0.3.0.backup");
   private static final CountDownLatch WAITING = new CountDownLatch(1);
@@ -38,23 +42,28 @@ class Release030ConversationTest {
 
     @SuppressWarnings("this-escape")
     public Support(ChatModel model) {
-      assistant = DurableServices.DEFAULT.builder(Assistant.class, model, this).chatMemory(MessageWindowChatMemory.withMaxMessages(20)).build();
+      assistant =
+          DurableServices.DEFAULT
+              .builder(Assistant.class, model, this)
+              .chatMemory(MessageWindowChatMemory.withMaxMessages(20))
+              .build();
     }
 
     public String run() {
       String first = assistant.answer("I want my money back");
       announce();
-      String question = Workflow.receive("ask", String.class, Duration.ofDays(36_500)).orElseThrow();
+      String question =
+          Workflow.receive("ask", String.class, Duration.ofDays(36_500)).orElseThrow();
       return first + " / " + assistant.answer(question);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     void announce() {
       WAITING.countDown();
     }
 
     @Tool("Lists the orders")
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     String orders() {
       return "order-1";
     }
@@ -62,17 +71,32 @@ class Release030ConversationTest {
 
   private static NodeBuilder node(Path directory, MockProvider provider) {
     String address = "127.0.0.1:" + FreePorts.next();
-    ChatModel model = DurableServices.DEFAULT.model(OpenAiStreamingChatModel.builder().baseUrl(provider.url()).apiKey("dummy").modelName("m").build());
-    return Raftoral.node("n1").listen(address).peers("n1=" + address).dataDir(directory).register(Support.class, model);
+    ChatModel model =
+        DurableServices.DEFAULT.model(
+            OpenAiStreamingChatModel.builder()
+                .baseUrl(provider.url())
+                .apiKey("dummy")
+                .modelName("m")
+                .build());
+    return Raftoral.node("n1")
+        .listen(address)
+        .peers("n1=" + address)
+        .dataDir(directory)
+        .register(Support.class, model);
   }
 
-  /** Records the backup. Run it in the module's directory with the jars of release 0.3.0 in place of the current classes. */
+  /**
+   * Records the backup. Run it in the module's directory with the jars of release 0.3.0 in place of
+   * the current classes.
+   */
   public static void main(String[] args) throws Exception {
     try (MockProvider provider = new MockProvider();
         RaftoralNode node = node(Files.createTempDirectory("conversation"), provider).start()) {
       provider.respond(
           events(
-              openAiChunk("'tool_calls':[{'index':0,'id':'t','type':'function','function':{'name':'orders','arguments':'{}'}}]", "null"),
+              openAiChunk(
+                  "'tool_calls':[{'index':0,'id':'t','type':'function','function':{'name':'orders','arguments':'{}'}}]",
+                  "null"),
               openAiChunk("", "'tool_calls'"),
               "[DONE]"),
           events(openAiChunk("'content':'We will refund 1'", "null")));
@@ -85,14 +109,22 @@ class Release030ConversationTest {
   @Test
   void anOpenConversationResumesWithoutRepeatingItsCalls(@TempDir Path directory) {
     try (MockProvider provider = new MockProvider()) {
-      provider.respond(events(openAiChunk("'content':'You are welcome'", "null"), openAiChunk("", "'stop'"), "[DONE]"));
+      provider.respond(
+          events(
+              openAiChunk("'content':'You are welcome'", "null"),
+              openAiChunk("", "'stop'"),
+              "[DONE]"));
       NodeBuilder builder = node(directory, provider);
       builder.restore(BACKUP);
       try (RaftoralNode node = builder.start()) {
         node.client().handle("open", String.class).signal("ask", "Thank you");
-        assertThat(node.client().handle("open", String.class).result()).isEqualTo("We will refund 1 / You are welcome");
+        assertThat(node.client().handle("open", String.class).result())
+            .isEqualTo("We will refund 1 / You are welcome");
       }
-      assertThat(provider.requests).singleElement().asString().contains("order-1", "We will refund 1", "Thank you");
+      assertThat(provider.requests)
+          .singleElement()
+          .asString()
+          .contains("order-1", "We will refund 1", "Thank you");
     }
   }
 }

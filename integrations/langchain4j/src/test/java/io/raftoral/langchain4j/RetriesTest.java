@@ -23,6 +23,7 @@ import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +44,7 @@ class RetriesTest {
           ToolCalls.AT_MOST_ONCE);
 
   /** A workflow that asks the model one question. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Asker {
     private final ChatModel model;
     private final AiServiceTest.Assistant assistant;
@@ -57,7 +58,7 @@ class RetriesTest {
       return question.equals("in an effect") ? ask(question) : assistant.answer(question);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     String ask(String question) {
       return model.chat(question);
     }

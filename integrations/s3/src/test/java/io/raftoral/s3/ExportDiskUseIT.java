@@ -6,7 +6,6 @@ import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,16 +27,16 @@ class ExportDiskUseIT {
   private static final int WINDOWS = Integer.getInteger("raftoral.export.windows", 3);
   private static final WorkflowType<Integer, Integer> DOWNLOAD =
       WorkflowType.of(
-              "download",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, seed) ->
-                  context
-                      .sideEffect("fetch", byte[].class, _ -> incompressible(seed))
-                      .call()
-                      .length)
-          .withOldRules(OldRules.EDITION_1);
+          "download",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, seed) ->
+              context
+                  .sideEffect("fetch", byte[].class, _ -> incompressible(seed))
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call()
+                  .length);
 
   private static byte[] incompressible(int seed) {
     byte[] bytes = new byte[VALUE_BYTES];

@@ -17,7 +17,6 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.export.JdbcExporter;
 import java.io.IOException;
@@ -49,19 +48,19 @@ class ExportOperationsIT {
   private final AtomicBoolean declined = new AtomicBoolean();
   private final WorkflowType<String, String> order =
       WorkflowType.of(
-              "Checkout",
-              1,
-              String.class,
-              String.class,
-              (context, input) -> {
-                if (context
-                    .<Boolean>sideEffect("charge", Boolean.class, _ -> declined.get())
-                    .call()) {
-                  throw new IllegalStateException("declined");
-                }
-                return input.equals("wait") ? context.receive("go", String.class) : input;
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "Checkout",
+          1,
+          String.class,
+          String.class,
+          (context, input) -> {
+            if (context
+                .<Boolean>sideEffect("charge", Boolean.class, _ -> declined.get())
+                .withTimeout(Duration.ofMinutes(1))
+                .call()) {
+              throw new IllegalStateException("declined");
+            }
+            return input.equals("wait") ? context.receive("go", String.class) : input;
+          });
   @TempDir private Path directory;
 
   /** Returns the manual's SQL statement that begins with these words. */

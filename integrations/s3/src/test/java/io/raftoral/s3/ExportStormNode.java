@@ -3,7 +3,6 @@ package io.raftoral.s3;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.export.JsonLinesExporter;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,28 +14,32 @@ import java.time.Duration;
 final class ExportStormNode {
   static final WorkflowType<Integer, Integer> ORDER =
       WorkflowType.of(
-              "order",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, number) -> {
-                context.sleep(Duration.ofMillis(number % 7 * 100L));
-                if (number % 5 == 0) {
-                  throw new IllegalStateException("declined");
-                }
-                return context.sideEffect("charge", Integer.class, _ -> number).call();
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "order",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, number) -> {
+            context.sleep(Duration.ofMillis(number % 7 * 100L));
+            if (number % 5 == 0) {
+              throw new IllegalStateException("declined");
+            }
+            return context
+                .sideEffect("charge", Integer.class, _ -> number)
+                .withTimeout(Duration.ofMinutes(1))
+                .call();
+          });
 
   static final WorkflowType<String, String> DOCUMENT =
       WorkflowType.of(
-              "document",
-              1,
-              String.class,
-              String.class,
-              (context, text) ->
-                  context.sideEffect("convert", String.class, _ -> text.replace('a', 'b')).call())
-          .withOldRules(OldRules.EDITION_2);
+          "document",
+          1,
+          String.class,
+          String.class,
+          (context, text) ->
+              context
+                  .sideEffect("convert", String.class, _ -> text.replace('a', 'b'))
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call());
 
   private ExportStormNode() {}
 

@@ -16,7 +16,6 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Replayer;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.export.JsonLinesExporter;
 import io.raftoral.workflow.payload.ValueReference;
 import java.nio.file.Files;
@@ -42,21 +41,22 @@ class ExportersIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
-              "Checkout",
-              1,
-              String.class,
-              String.class,
-              (context, text) -> {
-                context.replicated("note", String.class, "").set(text);
-                if (text.startsWith("fail")) {
-                  throw new IllegalStateException(text);
-                }
-                return context.sideEffect("copy", String.class, _ -> text).call();
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "Checkout",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            context.replicated("note", String.class, "").set(text);
+            if (text.startsWith("fail")) {
+              throw new IllegalStateException(text);
+            }
+            return context
+                .sideEffect("copy", String.class, _ -> text)
+                .withTimeout(Duration.ofMinutes(1))
+                .call();
+          });
   private static final WorkflowType<Double, String> NUMBER =
-      WorkflowType.of("number", 1, Double.class, String.class, (_, _) -> "")
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("number", 1, Double.class, String.class, (_, _) -> "");
 
   @AutoClose private static final DatabaseServer POSTGRES = DatabaseServer.postgres();
 

@@ -14,7 +14,6 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -82,33 +81,33 @@ class LargeValuesIT {
 
   private static WorkflowType<Document, Document> workflow(Path directory) {
     return WorkflowType.of(
-            "publish",
-            1,
-            Document.class,
-            Document.class,
-            (context, input) -> {
-              Document scanned =
-                  context
-                      .<Document>sideEffect(
-                          "scan",
-                          Document.class,
-                          effect -> {
-                            Files.writeString(
-                                directory.resolve("ledger"),
-                                effect.workflowId() + "\n",
-                                StandardOpenOption.APPEND);
-                            Awaitility.await()
-                                .pollInSameThread()
-                                .atMost(MAX_WAIT)
-                                .until(() -> Files.exists(directory.resolve("proceed")));
-                            return Document.from(input);
-                          })
-                      .call();
-              Document appendix = context.receive("appendix", Document.class);
-              Document rendered = context.task(RENDER, appendix).call();
-              return Document.from(input, scanned, appendix, rendered);
-            })
-        .withOldRules(OldRules.EDITION_2);
+        "publish",
+        1,
+        Document.class,
+        Document.class,
+        (context, input) -> {
+          Document scanned =
+              context
+                  .<Document>sideEffect(
+                      "scan",
+                      Document.class,
+                      effect -> {
+                        Files.writeString(
+                            directory.resolve("ledger"),
+                            effect.workflowId() + "\n",
+                            StandardOpenOption.APPEND);
+                        Awaitility.await()
+                            .pollInSameThread()
+                            .atMost(MAX_WAIT)
+                            .until(() -> Files.exists(directory.resolve("proceed")));
+                        return Document.from(input);
+                      })
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
+          Document appendix = context.receive("appendix", Document.class);
+          Document rendered = context.task(RENDER, appendix).call();
+          return Document.from(input, scanned, appendix, rendered);
+        });
   }
 
   /** A node or the worker. Arguments: name, directory, S3 endpoint, node addresses, owners. */

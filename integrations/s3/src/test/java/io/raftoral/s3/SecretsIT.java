@@ -26,7 +26,6 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.export.JsonLinesExporter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -83,7 +82,10 @@ class SecretsIT {
                 }
                 context.replicated("copy", String.class, "").set(input);
                 String effect =
-                    context.<String>sideEffect("effect", String.class, _ -> input).call();
+                    context
+                        .<String>sideEffect("effect", String.class, _ -> input)
+                        .withTimeout(Duration.ofMinutes(1))
+                        .call();
                 return context.continueAsNew(
                     context.startChild(ECHO, context.workflowId() + "-child", effect).result()
                         + "?");
@@ -98,8 +100,7 @@ class SecretsIT {
   private S3ObjectStore bucket;
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.EDITION_2);
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 
   private static String secret(int bytes) {

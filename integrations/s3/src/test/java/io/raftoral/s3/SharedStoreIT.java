@@ -22,7 +22,6 @@ import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,29 +55,29 @@ class SharedStoreIT {
   private final List<String> effects = new CopyOnWriteArrayList<>();
   private final WorkflowType<String, String> type =
       WorkflowType.of(
-              "w",
-              1,
-              String.class,
-              String.class,
-              (context, _) -> {
-                String signal = context.receive("go", String.class);
-                if (signal.isEmpty()) {
-                  return "small";
-                }
-                String made =
-                    context
-                        .<String>sideEffect(
-                            "make",
-                            String.class,
-                            effect -> {
-                              effects.add(effect.node());
-                              return LARGE;
-                            })
-                        .withDelivery(Delivery.AT_MOST_ONCE)
-                        .call();
-                return made.equals(context.task(RENDER, "").call()) ? signal : "altered";
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "w",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> {
+            String signal = context.receive("go", String.class);
+            if (signal.isEmpty()) {
+              return "small";
+            }
+            String made =
+                context
+                    .<String>sideEffect(
+                        "make",
+                        String.class,
+                        effect -> {
+                          effects.add(effect.node());
+                          return LARGE;
+                        })
+                    .withTimeout(Duration.ofMinutes(1))
+                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .call();
+            return made.equals(context.task(RENDER, "").call()) ? signal : "altered";
+          });
   private @Nullable ValueCodec codec;
 
   @BeforeEach

@@ -10,7 +10,6 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -33,23 +32,22 @@ class EncryptedRowsTest {
     transactions.createTables();
     WorkflowType<String, String> type =
         WorkflowType.of(
-                "greeting",
-                1,
-                String.class,
-                String.class,
-                (context, name) -> {
-                  String signalValue = context.receive("word", String.class);
-                  String stepResult =
-                      context
-                          .sideEffect(
-                              "step",
-                              String.class,
-                              effect ->
-                                  transactions.once(String.class, connection -> "one " + name))
-                          .call();
-                  return signalValue + stepResult;
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "greeting",
+            1,
+            String.class,
+            String.class,
+            (context, name) -> {
+              String signalValue = context.receive("word", String.class);
+              String stepResult =
+                  context
+                      .sideEffect(
+                          "step",
+                          String.class,
+                          effect -> transactions.once(String.class, connection -> "one " + name))
+                      .withTimeout(Duration.ofMinutes(1))
+                      .call();
+              return signalValue + stepResult;
+            });
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
           transactions

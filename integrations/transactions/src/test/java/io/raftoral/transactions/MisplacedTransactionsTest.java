@@ -18,7 +18,7 @@ class MisplacedTransactionsTest {
     String pay(String order);
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class PaysInPlace {
     private final Transactions transactions;
     private final Shop shop;
@@ -33,7 +33,7 @@ class MisplacedTransactionsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class StartsInPlace {
     private final Transactions transactions;
 
@@ -47,7 +47,7 @@ class MisplacedTransactionsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Pays {
     private final Transactions transactions;
     private final Shop shop;
@@ -61,7 +61,7 @@ class MisplacedTransactionsTest {
       return pay(order);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     private String pay(String order) {
       return transactions.once(String.class, connection -> shop.pay(order));
     }

@@ -9,7 +9,6 @@ import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -142,8 +141,7 @@ class PostgresPgBouncerTest {
   void aDispatcherStartsWorkflowsAndLeavesTheApplicationsIsolationAlone(@TempDir Path directory)
       throws SQLException {
     WorkflowType<Integer, Integer> echo =
-        WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number)
-            .withOldRules(OldRules.EDITION_2);
+        WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
     AtomicInteger polls = new AtomicInteger();
     try (RaftoralNode node =
             Raftoral.node("n1")

@@ -8,11 +8,11 @@ import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -51,38 +51,36 @@ class PostgresSlowCommitTest {
    */
   private final WorkflowType<String, Long> saga =
       WorkflowType.of(
-              "saga",
-              1,
-              String.class,
-              Long.class,
-              (context, variant) -> {
-                try {
-                  if (variant.equals("later-effect")) {
-                    // After this, the engine knows that the step has not begun, so the key and the
-                    // commit are sent together.
-                    count(context, variant);
-                  }
-                  if (variant.equals("branch")) {
-                    context.all(List.<Callable<String>>of(() -> book(context, variant).call()));
-                  } else {
-                    book(context, variant).call();
-                  }
-                  context.sleep(Duration.ofDays(1));
-                  return -1L;
-                } catch (WorkflowCancelledException cancelled) {
-                  return context.shielded(() -> count(context, variant));
-                }
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "saga",
+          1,
+          String.class,
+          Long.class,
+          (context, variant) -> {
+            try {
+              if (variant.equals("later-effect")) {
+                // After this, the engine knows that the step has not begun, so the key and the
+                // commit are sent together.
+                count(context, variant);
+              }
+              if (variant.equals("branch")) {
+                context.all(List.<Callable<String>>of(() -> book(context, variant).call()));
+              } else {
+                book(context, variant).call();
+              }
+              context.sleep(Duration.ofDays(1));
+              return -1L;
+            } catch (WorkflowCancelledException cancelled) {
+              return context.shielded(() -> count(context, variant));
+            }
+          });
 
   private final WorkflowType<String, String> timed =
       WorkflowType.of(
-              "timed",
-              1,
-              String.class,
-              String.class,
-              (context, id) -> book(context, id).withTimeout(Duration.ofMillis(1_500)).call())
-          .withOldRules(OldRules.EDITION_2);
+          "timed",
+          1,
+          String.class,
+          String.class,
+          (context, id) -> book(context, id).withTimeout(Duration.ofMillis(1_500)).call());
 
   private RaftoralNode node;
 
@@ -111,10 +109,14 @@ class PostgresSlowCommitTest {
   }
 
   private Effect<String> book(WorkflowContext context, String id) {
-    return context.sideEffect(
-        "book",
-        String.class,
-        effect -> id.equals("stubborn") ? bookIgnoringInterrupts() : book(id, () -> {}));
+    return context
+        .sideEffect(
+            "book",
+            String.class,
+            effect -> id.equals("stubborn") ? bookIgnoringInterrupts() : book(id, () -> {}))
+        .withTimeout(Duration.ofMinutes(1))
+        .withRetry(RetryPolicy.NONE)
+        .withFinishOnCancel(false);
   }
 
   private String book(String id, Runnable beforeReturn) {
@@ -145,7 +147,10 @@ class PostgresSlowCommitTest {
   }
 
   private long count(WorkflowContext context, String id) {
-    return context.sideEffect("count", Long.class, effect -> bookings(id)).call();
+    return context
+        .sideEffect("count", Long.class, effect -> bookings(id))
+        .withTimeout(Duration.ofMinutes(1))
+        .call();
   }
 
   private long bookings(String id) {

@@ -14,10 +14,8 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,16 +50,16 @@ class RenamedStepResultTest {
   private RaftoralNode deploy(Callable<String> step) {
     return start(
         WorkflowType.of(
-                "booking",
-                1,
-                String.class,
-                String.class,
-                (context, _) ->
-                    context
-                        .sideEffect("book", String.class, _ -> step.call())
-                        .withRetry(RetryPolicy.exponential(2, Duration.ofDays(1)))
-                        .call())
-            .withOldRules(OldRules.EDITION_2));
+            "booking",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context
+                    .sideEffect("book", String.class, _ -> step.call())
+                    .withTimeout(Duration.ofMinutes(1))
+                    .withRetry(RetryPolicy.exponential(2, Duration.ofDays(1)))
+                    .call()));
   }
 
   private RaftoralNode start(WorkflowType<String, String> type) {
@@ -139,16 +137,18 @@ class RenamedStepResultTest {
         String.class,
         (context, _) -> {
           Effect<String> book =
-              context.sideEffect(
-                  "book",
-                  String.class,
-                  effect -> {
-                    if (effect.attempt() > 1) {
-                      return retry.call();
-                    }
-                    transactions.once(Booking.class, _ -> new Booking("first"));
-                    throw failure;
-                  });
+              context
+                  .sideEffect(
+                      "book",
+                      String.class,
+                      effect -> {
+                        if (effect.attempt() > 1) {
+                          return retry.call();
+                        }
+                        transactions.once(Booking.class, _ -> new Booking("first"));
+                        throw failure;
+                      })
+                  .withTimeout(Duration.ofMinutes(1));
           RetryPolicy policy =
               RetryPolicy.exponential(2, Duration.ofMillis(10))
                   .notExecutedOn(List.of(ConnectException.class));
@@ -162,24 +162,22 @@ class RenamedStepResultTest {
 
   @ParameterizedTest
   @CsvSource({
-    "AT_LEAST_ONCE, retyped, retry, COOPERATIVE",
-    "AT_MOST_ONCE, renamed, verifier, COOPERATIVE",
-    "AT_MOST_ONCE, renamed, both, THREADS",
-    "AT_MOST_ONCE, renamed, retry, COOPERATIVE"
+    "AT_LEAST_ONCE, retyped, retry",
+    "AT_MOST_ONCE, renamed, verifier",
+    "AT_MOST_ONCE, renamed, both",
+    "AT_MOST_ONCE, renamed, retry"
   })
-  @SuppressWarnings("deprecation")
   void aCommittedStepNeverFailsForItsUnreadableResult(
-      Delivery delivery, String change, String reader, Scheduling scheduling) {
+      Delivery delivery, String change, String reader) {
     resultClass = change.equals("renamed") ? Renamed.class : Retyped.class;
     boolean verifies = !reader.equals("retry");
     var type =
         booking(
-                reader.equals("verifier") ? new TimeoutException() : new ConnectException(),
-                this::readStored,
-                step ->
-                    (verifies ? step.withVerify(_ -> Verified.happened(readStored())) : step)
-                        .withDelivery(delivery))
-            .withOldRules(scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1);
+            reader.equals("verifier") ? new TimeoutException() : new ConnectException(),
+            this::readStored,
+            step ->
+                (verifies ? step.withVerify(_ -> Verified.happened(readStored())) : step)
+                    .withDelivery(delivery));
     try (RaftoralNode node = start(type)) {
       node.client().start(type, "b", "");
       var run =
@@ -212,8 +210,7 @@ class RenamedStepResultTest {
             return "looked up";
           }
         };
-    var type =
-        booking(new ConnectException(), retry, step -> step).withOldRules(OldRules.EDITION_2);
+    var type = booking(new ConnectException(), retry, step -> step);
     try (RaftoralNode node = start(type)) {
       assertThat(node.client().start(type, "b", "").result()).isEqualTo("looked up");
     }

@@ -16,7 +16,6 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ProtocolRecovery;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,35 +44,34 @@ abstract class RestoreContract {
   private final AtomicInteger failingBookings = new AtomicInteger();
 
   private final WorkflowType<Integer, Integer> payment =
-      WorkflowType.of("payment", 1, Integer.class, Integer.class, this::book)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("payment", 1, Integer.class, Integer.class, this::book);
 
   /** Books positive amounts itself and negative ones in a child, until it receives 0. */
   private final WorkflowType<Integer, Integer> account =
       WorkflowType.of(
-              "account",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, opening) -> {
-                int balance = opening;
-                var shown = context.replicated("balance", Integer.class, 0);
-                for (int cents = context.receive("book", Integer.class);
-                    cents != 0;
-                    cents = context.receive("book", Integer.class)) {
-                  context
-                      .sideEffect("check", Integer.class, effect -> failIfAnyLeft(failingChecks))
-                      .withRetry(RetryPolicy.exponential(20, Duration.ofMillis(1)))
-                      .call();
-                  balance +=
-                      cents > 0
-                          ? book(context, cents)
-                          : context.startChild(payment, "child", cents).result();
-                  shown.set(balance);
-                }
-                return balance;
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "account",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, opening) -> {
+            int balance = opening;
+            var shown = context.replicated("balance", Integer.class, 0);
+            for (int cents = context.receive("book", Integer.class);
+                cents != 0;
+                cents = context.receive("book", Integer.class)) {
+              context
+                  .sideEffect("check", Integer.class, effect -> failIfAnyLeft(failingChecks))
+                  .withTimeout(Duration.ofMinutes(1))
+                  .withRetry(RetryPolicy.exponential(20, Duration.ofMillis(1)))
+                  .call();
+              balance +=
+                  cents > 0
+                      ? book(context, cents)
+                      : context.startChild(payment, "child", cents).result();
+              shown.set(balance);
+            }
+            return balance;
+          });
 
   private Path directory;
   private Database database;
@@ -405,6 +403,7 @@ abstract class RestoreContract {
                       }
                       return cents + failIfAnyLeft(failingBookings);
                     }))
+        .withTimeout(Duration.ofMinutes(1))
         .withRetry(RetryPolicy.exponential(20, Duration.ofMillis(1)))
         .call();
   }

@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.h2.jdbcx.JdbcDataSource;
@@ -28,30 +29,32 @@ class RetriedStepsTest {
     AtomicInteger failures = new AtomicInteger(2);
     WorkflowType<String, Integer> type =
         WorkflowType.of(
-                "order",
-                1,
-                String.class,
-                Integer.class,
-                (context, _) -> {
-                  context
-                      .sideEffect(
-                          "reserve", Integer.class, _ -> transactions.once(Integer.class, _ -> 0))
-                      .call();
-                  return context
-                      .sideEffect(
-                          "book",
-                          Integer.class,
-                          _ -> {
-                            int booking =
-                                transactions.once(Integer.class, _ -> bookings.incrementAndGet());
-                            if (failures.getAndDecrement() > 0) {
-                              throw new IllegalStateException("failed after the commit");
-                            }
-                            return booking;
-                          })
-                      .call();
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "order",
+            1,
+            String.class,
+            Integer.class,
+            (context, _) -> {
+              context
+                  .sideEffect(
+                      "reserve", Integer.class, _ -> transactions.once(Integer.class, _ -> 0))
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call();
+              return context
+                  .sideEffect(
+                      "book",
+                      Integer.class,
+                      _ -> {
+                        int booking =
+                            transactions.once(Integer.class, _ -> bookings.incrementAndGet());
+                        if (failures.getAndDecrement() > 0) {
+                          throw new IllegalStateException("failed after the commit");
+                        }
+                        return booking;
+                      })
+                  .withTimeout(Duration.ofMinutes(1))
+                  .withRetry(RetryPolicy.NONE)
+                  .call();
+            });
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

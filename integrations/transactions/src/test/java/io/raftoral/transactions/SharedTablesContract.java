@@ -8,7 +8,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -38,23 +37,21 @@ abstract class SharedTablesContract {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final WorkflowType<Integer, Integer> echo =
-      WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
   private final WorkflowType<Integer, Integer> step =
       WorkflowType.of(
-              "step",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, number) ->
-                  context
-                      .sideEffect(
-                          "step",
-                          Integer.class,
-                          effect ->
-                              Transactions.of(source()).once(Integer.class, connection -> number))
-                      .call())
-          .withOldRules(OldRules.EDITION_2);
+          "step",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, number) ->
+              context
+                  .sideEffect(
+                      "step",
+                      Integer.class,
+                      effect -> Transactions.of(source()).once(Integer.class, connection -> number))
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call());
 
   private final List<RaftoralNode> nodes = new ArrayList<>();
   private RaftoralClient shop;

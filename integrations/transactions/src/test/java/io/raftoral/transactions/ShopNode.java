@@ -6,7 +6,6 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -49,23 +48,22 @@ final class ShopNode {
   /** Pays an order and sends its parcel, and returns the sum of its receipts. */
   static WorkflowType<Order, Integer> checkout(@Nullable Transactions transactions) {
     return WorkflowType.of(
-            "checkout",
-            1,
-            Order.class,
-            Integer.class,
-            (context, order) -> {
-              int paid = 0;
-              for (String table : new String[] {"payments", "parcels"}) {
-                paid +=
-                    context
-                        .sideEffect(
-                            table, Integer.class, effect -> write(transactions, table, order))
-                        .withRetry(RetryPolicy.exponential(100, Duration.ofMillis(100)))
-                        .call();
-              }
-              return paid;
-            })
-        .withOldRules(OldRules.EDITION_2);
+        "checkout",
+        1,
+        Order.class,
+        Integer.class,
+        (context, order) -> {
+          int paid = 0;
+          for (String table : new String[] {"payments", "parcels"}) {
+            paid +=
+                context
+                    .sideEffect(table, Integer.class, effect -> write(transactions, table, order))
+                    .withTimeout(Duration.ofMinutes(1))
+                    .withRetry(RetryPolicy.exponential(100, Duration.ofMillis(100)))
+                    .call();
+          }
+          return paid;
+        });
   }
 
   private static int write(@Nullable Transactions transactions, String table, Order order) {

@@ -8,22 +8,17 @@ import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests transactional steps ({@link Transactions#once}) on a simulated cluster with a node failure
  * at each step. The database stays up.
  */
-@ParameterizedClass(name = "edition {0}")
-@ValueSource(ints = {1, 2})
 @Tag("quick")
 class SimulatedOnceTest {
   record Order(String id, int cents) {}
@@ -45,6 +40,7 @@ class SimulatedOnceTest {
               Receipt receipt =
                   context
                       .sideEffect("book", Receipt.class, effect -> book(order))
+                      .withTimeout(Duration.ofMinutes(1))
                       .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
                       .call();
               paid.set(paid.get() + receipt.cents());
@@ -53,15 +49,9 @@ class SimulatedOnceTest {
             return paid.get();
           });
 
-  @RegisterExtension final SimulatedCluster cluster;
-
-  SimulatedOnceTest(int edition) {
-    cluster =
-        SimulatedCluster.of(3)
-            .register(checkout.withOldRules(OldRules.ofEdition(edition)))
-            .reset(this::clear)
-            .build();
-  }
+  @RegisterExtension
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3).register(checkout).reset(this::clear).build();
 
   private void clear() {
     transactions.createTables();

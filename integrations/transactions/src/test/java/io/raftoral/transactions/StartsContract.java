@@ -29,7 +29,6 @@ import io.raftoral.workflow.access.AccessRole;
 import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Payloads;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -72,7 +71,7 @@ abstract class StartsContract {
   record Order(String id, int cents) {}
 
   /** A workflow class, for starts by method reference. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Checkout {
     public String run(Order order) {
       return order.id() + " " + order.cents() + " " + Workflow.headers();
@@ -80,64 +79,61 @@ abstract class StartsContract {
   }
 
   private static final WorkflowType<Integer, Integer> DOUBLE =
-      WorkflowType.of("double", 1, Integer.class, Integer.class, (context, number) -> 2 * number)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("double", 1, Integer.class, Integer.class, (context, number) -> 2 * number);
 
   private static final WorkflowType<String, String> AWAITS_SIGNAL =
       WorkflowType.of(
-              "patient",
-              1,
-              String.class,
-              String.class,
-              (context, text) -> text + context.receive("word", String.class))
-          .withOldRules(OldRules.EDITION_2);
+          "patient",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> text + context.receive("word", String.class));
 
   /** Returns the numbers that it has received before a negative one. */
   private static final WorkflowType<String, String> COLLECT =
       WorkflowType.of(
-              "collect",
-              1,
-              String.class,
-              String.class,
-              (context, _) -> {
-                List<Integer> numbers = new ArrayList<>();
-                for (int next = context.receive("number", Integer.class);
-                    next >= 0;
-                    next = context.receive("number", Integer.class)) {
-                  numbers.add(next);
-                }
-                return numbers.toString();
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "collect",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> {
+            List<Integer> numbers = new ArrayList<>();
+            for (int next = context.receive("number", Integer.class);
+                next >= 0;
+                next = context.receive("number", Integer.class)) {
+              numbers.add(next);
+            }
+            return numbers.toString();
+          });
 
   /** The instance that the workflows' steps use. */
   private @Nullable Transactions stepTransactions;
 
   private final WorkflowType<String, Integer> threeStepWorkflow =
       WorkflowType.of(
-              "steps",
-              1,
-              String.class,
-              Integer.class,
-              (context, wait) -> {
-                int sum = 0;
-                for (int i = 0; i < 3; i++) {
-                  sum +=
-                      context
-                          .sideEffect(
-                              "step",
-                              Integer.class,
-                              effect ->
-                                  Objects.requireNonNull(stepTransactions)
-                                      .once(Integer.class, connection -> 1))
-                          .call();
-                }
-                if (!wait.isEmpty()) {
-                  context.receive("end", String.class);
-                }
-                return sum;
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "steps",
+          1,
+          String.class,
+          Integer.class,
+          (context, wait) -> {
+            int sum = 0;
+            for (int i = 0; i < 3; i++) {
+              sum +=
+                  context
+                      .sideEffect(
+                          "step",
+                          Integer.class,
+                          effect ->
+                              Objects.requireNonNull(stepTransactions)
+                                  .once(Integer.class, connection -> 1))
+                      .withTimeout(Duration.ofMinutes(1))
+                      .call();
+            }
+            if (!wait.isEmpty()) {
+              context.receive("end", String.class);
+            }
+            return sum;
+          });
 
   private RaftoralNode node;
   private RaftoralClient client;

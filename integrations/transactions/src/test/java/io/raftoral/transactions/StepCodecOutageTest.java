@@ -12,7 +12,6 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -34,8 +33,7 @@ class StepCodecOutageTest {
   private static final ValueCodec WORKING_CODEC =
       AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
   private static final WorkflowType<String, String> OTHER_WORKFLOW =
-      WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input);
 
   @TempDir private Path directory;
   private final AtomicInteger encodeFailures = new AtomicInteger();
@@ -98,23 +96,22 @@ class StepCodecOutageTest {
   private String run(int maxAttempts, Duration timeout, EffectBody<String> effect) {
     WorkflowType<String, String> type =
         WorkflowType.of(
-                "booking",
-                1,
-                String.class,
-                String.class,
-                (context, input) ->
-                    context
-                        .sideEffect(
-                            "book",
-                            String.class,
-                            call -> {
-                              attempts.incrementAndGet();
-                              return effect.run(call);
-                            })
-                        .withRetry(RetryPolicy.exponential(maxAttempts, Duration.ofMillis(1)))
-                        .withTimeout(timeout)
-                        .call())
-            .withOldRules(OldRules.EDITION_2);
+            "booking",
+            1,
+            String.class,
+            String.class,
+            (context, input) ->
+                context
+                    .sideEffect(
+                        "book",
+                        String.class,
+                        call -> {
+                          attempts.incrementAndGet();
+                          return effect.run(call);
+                        })
+                    .withRetry(RetryPolicy.exponential(maxAttempts, Duration.ofMillis(1)))
+                    .withTimeout(timeout)
+                    .call());
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

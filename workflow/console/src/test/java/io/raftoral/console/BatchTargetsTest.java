@@ -9,7 +9,6 @@ import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -35,31 +34,29 @@ class BatchTargetsTest {
   /** Continues as new with the stage in each signal. */
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.<String, String>of(
-              "order",
-              1,
-              String.class,
-              String.class,
-              (context, stage) -> {
-                context.replicated("stage", String.class, "").set(stage);
-                return context.continueAsNew(context.receive("next", String.class));
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, stage) -> {
+            context.replicated("stage", String.class, "").set(stage);
+            return context.continueAsNew(context.receive("next", String.class));
+          });
 
   /** Like an order, but passes a marker in the stage "marked". */
   private static final WorkflowType<String, String> MARKED =
       WorkflowType.<String, String>of(
-              "marked",
-              1,
-              String.class,
-              String.class,
-              (context, stage) -> {
-                if (stage.equals("marked")) {
-                  var _ = context.changed("v2");
-                }
-                context.replicated("stage", String.class, "").set(stage);
-                return context.continueAsNew(context.receive("next", String.class));
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "marked",
+          1,
+          String.class,
+          String.class,
+          (context, stage) -> {
+            if (stage.equals("marked")) {
+              var _ = context.changed("v2");
+            }
+            context.replicated("stage", String.class, "").set(stage);
+            return context.continueAsNew(context.receive("next", String.class));
+          });
 
   private static TestConsole console;
 

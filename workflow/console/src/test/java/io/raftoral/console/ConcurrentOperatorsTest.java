@@ -3,10 +3,12 @@ package io.raftoral.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +47,10 @@ class ConcurrentOperatorsTest {
           String.class,
           (context, name) -> {
             String _ =
-                context.sideEffect("charge", String.class, _ -> count("charge " + name)).call();
+                context
+                    .sideEffect("charge", String.class, _ -> count("charge " + name))
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
             String _ =
                 context
                     .sideEffect(
@@ -57,6 +62,8 @@ class ConcurrentOperatorsTest {
                           }
                           return count("ship " + name);
                         })
+                    .withTimeout(Duration.ofMinutes(1))
+                    .withRetry(RetryPolicy.NONE)
                     .call();
             return context.receive("decision", String.class);
           });

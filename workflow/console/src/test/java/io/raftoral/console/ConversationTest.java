@@ -35,7 +35,11 @@ class ConversationTest {
                     Map.of("role", "system", "text", "be kind"),
                     Map.of("role", "user", "text", question));
             callModel(context, prompt, 1, modelResponse("", "orders", "{\"customer\": \"ada\"}"));
-            var _ = context.sideEffect("tool orders", String.class, effect -> "[\"o-1\"]").call();
+            var _ =
+                context
+                    .sideEffect("tool orders", String.class, effect -> "[\"o-1\"]")
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
             callModel(
                 context,
                 List.of(Map.of("role", "tool", "tool", "orders", "id", "c1", "text", "[\"o-1\"]")),
@@ -98,6 +102,7 @@ class ConversationTest {
                   }
                   return answer;
                 })
+            .withTimeout(Duration.ofMinutes(1))
             .withRecordedInput(newMessages)
             .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(1)))
             .call();

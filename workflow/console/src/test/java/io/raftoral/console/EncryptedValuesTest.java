@@ -13,7 +13,6 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -49,7 +48,11 @@ class EncryptedValuesTest {
           String.class,
           (context, name) -> {
             context.replicated("name", String.class, "").set(name);
-            var _ = context.sideEffect("model", String.class, effect -> "I am " + name).call();
+            var _ =
+                context
+                    .sideEffect("model", String.class, effect -> "I am " + name)
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
             return "hello " + name;
           });
 
@@ -120,11 +123,11 @@ class EncryptedValuesTest {
                 var _ =
                     context
                         .sideEffect("model", String.class, _ -> input)
+                        .withTimeout(Duration.ofMinutes(1))
                         .withRecordedInput(input)
                         .call();
                 return reject(context.receive("end", String.class));
               })
-          .withOldRules(OldRules.EDITION_2)
           .withQuery("echo", String.class, (run, _) -> run.input(String.class))
           .withQuery("reject", String.class, (run, _) -> reject(run.input(String.class)))
           .withQuery("misread", Integer.class, (run, _) -> run.input(Integer.class));

@@ -14,7 +14,6 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -30,8 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class ExistingCertificatesTest {
   private static final WorkflowType<String, String> ECHO =
-      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
   private static final String LINES =
       "shop node n1 spiffe://example.com/a\nshop node n2 b.example.com\nshop client web web.example.com\n";
   private final List<String> addresses =

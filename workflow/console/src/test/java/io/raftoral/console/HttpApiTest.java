@@ -12,7 +12,6 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Envelopes;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,6 +85,8 @@ class HttpApiTest {
                               }
                               return "receipt";
                             })
+                        .withTimeout(Duration.ofHours(1))
+                        .withFinishOnCancel(false)
                         .withRecordedInput(order)
                         .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(10)));
                 String receipt = charge.call();
@@ -136,7 +137,11 @@ class HttpApiTest {
           String.class,
           (context, text) -> {
             String way = BY_MAIL.get() && context.changed("by-mail") ? "mail" : "post";
-            var _ = context.sideEffect("send", String.class, effect -> way).call();
+            var _ =
+                context
+                    .sideEffect("send", String.class, effect -> way)
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
             return context.receive("answer", String.class);
           });
 
@@ -269,20 +274,19 @@ class HttpApiTest {
   void theClusterRouteWarnsOfARunWhoseSignalHandlerFailed(@TempDir Path directory) {
     WorkflowType<String, String> account =
         WorkflowType.of(
-                "account",
-                1,
-                String.class,
-                String.class,
-                (context, _) -> {
-                  context.onSignal(
-                      "deposit",
-                      String.class,
-                      amount -> {
-                        throw new IllegalArgumentException(amount);
-                      });
-                  return context.receive("close", String.class);
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "account",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> {
+              context.onSignal(
+                  "deposit",
+                  String.class,
+                  amount -> {
+                    throw new IllegalArgumentException(amount);
+                  });
+              return context.receive("close", String.class);
+            });
     try (TestConsole own = TestConsole.open(directory, List.of(account))) {
       own.client().start(account, "account-1", "");
       own.client().start(account, "account-2", "");

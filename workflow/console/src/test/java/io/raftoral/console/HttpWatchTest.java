@@ -18,7 +18,6 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -48,26 +47,25 @@ class HttpWatchTest {
   /** Assigns its input and each update. The signal "again" continues as new, or ends the run. */
   static final WorkflowType<String, String> ECHO =
       WorkflowType.<String, String>of(
-              "echo",
-              1,
-              String.class,
-              String.class,
-              (context, first) -> {
-                var value = context.replicated("value", String.class, "");
-                value.set(first);
-                context.<String, Integer>onUpdate(
-                    "set",
-                    String.class,
-                    Integer.class,
-                    next -> {
-                      value.set(next);
-                      return next.length();
-                    });
-                return context.receive("again", Boolean.class)
-                    ? context.continueAsNew("continued")
-                    : value.get();
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "echo",
+          1,
+          String.class,
+          String.class,
+          (context, first) -> {
+            var value = context.replicated("value", String.class, "");
+            value.set(first);
+            context.<String, Integer>onUpdate(
+                "set",
+                String.class,
+                Integer.class,
+                next -> {
+                  value.set(next);
+                  return next.length();
+                });
+            return context.receive("again", Boolean.class)
+                ? context.continueAsNew("continued")
+                : value.get();
+          });
 
   @TempDir private Path directory;
   private final List<Socket> sockets = new ArrayList<>();

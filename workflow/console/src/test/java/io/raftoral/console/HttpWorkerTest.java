@@ -88,6 +88,7 @@ class HttpWorkerTest {
             var _ =
                 context
                     .sideEffect("submit", Boolean.class, _ -> COMPLETION_TOKENS.add(scan.token()))
+                    .withTimeout(Duration.ofMinutes(1))
                     .call();
             return scan.await().text();
           });

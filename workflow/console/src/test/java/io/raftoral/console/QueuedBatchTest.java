@@ -43,6 +43,8 @@ class QueuedBatchTest {
           (context, bank) ->
               context
                   .sideEffect("pay", String.class, QueuedBatchTest::payUntilInterrupted)
+                  .withTimeout(Duration.ofHours(1))
+                  .withFinishOnCancel(false)
                   .withLimit(bank)
                   .call());
 

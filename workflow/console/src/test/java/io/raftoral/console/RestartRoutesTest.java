@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
@@ -13,6 +14,7 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,19 +45,19 @@ class RestartRoutesTest {
           });
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void validate() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void charge() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void refund() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     void wrap() {}
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     String ship() {
       throw new IllegalStateException("no courier");
     }
@@ -147,7 +149,7 @@ class RestartRoutesTest {
   }
 
   private static String notifying(WorkflowContext context, String input) {
-    context.sideEffect("charge", String.class, _ -> "").call();
+    context.sideEffect("charge", String.class, _ -> "").withTimeout(Duration.ofMinutes(1)).call();
     try {
       return context
           .<String>sideEffect(
@@ -156,9 +158,11 @@ class RestartRoutesTest {
               _ -> {
                 throw new IllegalStateException("no courier");
               })
+          .withTimeout(Duration.ofMinutes(1))
+          .withRetry(RetryPolicy.NONE)
           .call();
     } finally {
-      context.sideEffect("notify", String.class, _ -> "").call();
+      context.sideEffect("notify", String.class, _ -> "").withTimeout(Duration.ofMinutes(1)).call();
     }
   }
 

@@ -36,7 +36,7 @@ class StepRoutesTest {
     String book(EffectContext call);
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Order {
     private final Bank bank;
 
@@ -66,18 +66,18 @@ class StepRoutesTest {
       };
     }
 
-    @SideEffect(retry = @Retry(attempts = 1, thenWait = true))
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1, thenWait = true))
     String charge() {
       return bank.book(Workflow.effect());
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     void refund() {
       bank.book(Workflow.effect());
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Reorder {
     public String run(String kind) {
       try {

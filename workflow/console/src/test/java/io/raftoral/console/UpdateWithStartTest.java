@@ -11,7 +11,6 @@ import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -36,28 +35,27 @@ class UpdateWithStartTest {
   private static final String SECRET = "-0123456789abcdef0123";
   private static final WorkflowType<String, String> NOTE =
       WorkflowType.<String, String>of(
-              "note",
-              1,
-              String.class,
-              String.class,
-              (context, first) -> {
-                var text = context.replicated("text", String.class, "");
-                context.<String, String>onUpdate(
-                    "append",
-                    String.class,
-                    String.class,
-                    more -> {
-                      if (more.isEmpty()) {
-                        throw new IllegalArgumentException("nothing to append");
-                      }
-                    },
-                    more -> {
-                      text.set(text.get() + more);
-                      return first + text.get();
-                    });
-                return context.receive("end", String.class);
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "note",
+          1,
+          String.class,
+          String.class,
+          (context, first) -> {
+            var text = context.replicated("text", String.class, "");
+            context.<String, String>onUpdate(
+                "append",
+                String.class,
+                String.class,
+                more -> {
+                  if (more.isEmpty()) {
+                    throw new IllegalArgumentException("nothing to append");
+                  }
+                },
+                more -> {
+                  text.set(text.get() + more);
+                  return first + text.get();
+                });
+            return context.receive("end", String.class);
+          });
 
   private TestConsole console;
 

@@ -6,7 +6,6 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypedRun;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.List;
 
@@ -20,12 +19,11 @@ final class AsyncWorker {
 
   static final WorkflowType<Approval.Wish, String> PURCHASE =
       WorkflowType.of(
-              "purchase",
-              1,
-              Approval.Wish.class,
-              String.class,
-              (context, wish) -> context.task(QUOTE, wish).call())
-          .withOldRules(OldRules.EDITION_2);
+          "purchase",
+          1,
+          Approval.Wish.class,
+          String.class,
+          (context, wish) -> context.task(QUOTE, wish).call());
 
   private AsyncWorker() {}
 

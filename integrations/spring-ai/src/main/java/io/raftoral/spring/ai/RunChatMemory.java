@@ -29,8 +29,9 @@ import org.springframework.ai.chat.messages.Message;
  * A chat memory that is scoped to a run. It is not recorded, because a replay rebuilds it from the
  * recorded responses. Outside workflows it delegates to the application's memory.
  *
- * <p>Side effects use a copy of a conversation, because a replay would not repeat their changes.
- * Before edition 3, only their prompts do, and only if workflow code has used the conversation.
+ * <p>Side effects use a copy of a conversation, because a replay would not repeat their changes. In
+ * a stored run without {@link RecordedRule#PRIVATE_CHAT_MEMORY}, only their prompts do, and only if
+ * workflow code has used the conversation.
  */
 @AllowNondeterminism(reason = "workflow code sees only the memory of its run")
 final class RunChatMemory implements ChatMemory {

@@ -40,7 +40,7 @@ class AdvisorsTest {
   interface AdvisorFactory extends Function<ChatMemory, Advisor> {}
 
   /** A workflow that asks the model one question. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Agent {
     private final ChatClient chat;
 

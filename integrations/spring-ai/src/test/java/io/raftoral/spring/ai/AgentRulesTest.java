@@ -59,7 +59,7 @@ class AgentRulesTest {
   private static final int WINDOW = 50;
 
   /** A workflow whose input selects how it uses Spring AI. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Agent {
     private final ChatClient chat;
     private final Clerk clerk;
@@ -144,7 +144,7 @@ class AgentRulesTest {
       }
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String inEffect(String task) {
       return String.valueOf(chat.prompt(task).call().content());
     }

@@ -89,7 +89,7 @@ class ChangedLibraryTest {
   }
 
   /** A workflow with a tool that reads the clock outside a side effect. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Impure {
     private final ChatClient chat;
 

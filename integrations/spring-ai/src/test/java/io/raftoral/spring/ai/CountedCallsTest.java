@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.agents.Budget;
+import io.raftoral.agents.BudgetExceededException;
 import io.raftoral.agents.Budgets;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
@@ -33,7 +34,7 @@ class CountedCallsTest {
   private static final int MAX_CALLS = 3;
 
   /** Calls the model until the budget is exhausted. The input selects the API. */
-  @DistributedWorkflow(edition = 1)
+  @DistributedWorkflow
   public static class Asker {
     private final ChatClient chat;
     private final ChatModel model;
@@ -54,7 +55,7 @@ class CountedCallsTest {
           : String.valueOf(chat.prompt(way).call().content());
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", notOn = BudgetExceededException.class)
     String summarize(String way) {
       return Objects.requireNonNull(
           switch (way) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.tool.annotation.Tool;
 
-/** The default retries of edition 3 do not keep a tool's failure from the model. */
+/** The default retries do not keep a tool's failure from the model. */
 class FailingToolTest {
   static class Shop {
     final AtomicInteger calls = new AtomicInteger();

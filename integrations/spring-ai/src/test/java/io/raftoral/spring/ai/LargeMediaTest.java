@@ -69,7 +69,7 @@ class LargeMediaTest {
   }
 
   /** Answers one question per run. A question may include a photo. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Talk {
     private final ChatClient chat;
     private final ChatMemory memory;
@@ -109,13 +109,13 @@ class LargeMediaTest {
     }
 
     @Tool(description = "The report, by a method of the workflow")
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String own() {
       return archive.report();
     }
 
     @Tool(description = "What somebody has written", resultConverter = Unquoted.class)
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String ownNote() {
       return archive.note;
     }
@@ -126,7 +126,7 @@ class LargeMediaTest {
     }
 
     @Tool(description = "The report, by way of the store")
-    @SideEffect
+    @SideEffect(timeout = "1m")
     StoredText stored() {
       return archive.media.put(archive.report());
     }

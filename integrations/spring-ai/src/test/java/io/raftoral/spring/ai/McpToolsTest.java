@@ -38,7 +38,7 @@ class McpToolsTest {
   private static final JsonMapper JSON = JsonMapper.shared();
 
   /** Calls the model with the MCP server's tools. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Agent {
     private final ChatClient chat;
 

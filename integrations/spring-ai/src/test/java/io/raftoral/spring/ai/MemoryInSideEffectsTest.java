@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -51,7 +53,7 @@ class MemoryInSideEffectsTest {
   }
 
   /** All runs use one conversation ID, as in the manual. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Talk {
     private final ChatClient chat;
     private final ChatMemory memory;
@@ -85,7 +87,7 @@ class MemoryInSideEffectsTest {
           : ask(user + 3);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String archive(String user) {
       memory.add(ID, new UserMessage(user));
       return memory.get(ID).size() + " archived";
@@ -101,7 +103,7 @@ class MemoryInSideEffectsTest {
   }
 
   /** Uses the memory in every way that a side effect can, with one conversation ID for all runs. */
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class PrivateTalk {
     private final ChatClient chat;
     private final ChatMemory memory;
@@ -142,10 +144,7 @@ class MemoryInSideEffectsTest {
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(
-              Talk.class,
-              DurableChat.DEFAULT.clients(ChatClient.builder(new Echo())),
-              DurableChat.DEFAULT.memory(shared))
+          .register(talkType())
           .register(
               PrivateTalk.class,
               DurableChat.DEFAULT.clients(ChatClient.builder(new Echo())),
@@ -153,6 +152,13 @@ class MemoryInSideEffectsTest {
                   .customize(PrivateTalk.class, ChatMemory.class, shared))
           .effectsMayBlock()
           .build();
+
+  private WorkflowType<?, ?> talkType() {
+    return WorkflowType.of(
+        Talk.class,
+        DurableChat.DEFAULT.clients(ChatClient.builder(new Echo())),
+        DurableChat.DEFAULT.memory(shared));
+  }
 
   private String talk(String user, String mode) {
     return cluster.client().start(Talk::run, user, user, mode).result();
@@ -166,6 +172,14 @@ class MemoryInSideEffectsTest {
     assertThat(shared.get(ID)).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"call", "stream"})
+  void theConversationsThatStoredRunsUseInWorkflowCodeAreSeparateToo(String mode) {
+    cluster.deploy(talkType().withOldRules(OldRules.EDITION_2));
+
+    aPromptSeesTheConversationOfItsOwnRunOnly(mode);
+  }
+
   @Test
   void aSideEffectSeesThePromptsOfEarlierOnes() {
     assertThat(List.of(talk("a", "two side effects"), talk("b", "two side effects")))
@@ -173,20 +187,24 @@ class MemoryInSideEffectsTest {
   }
 
   @Test
-  void aConversationWithTheWorkflowIdStaysInTheMemoryOfTheApplication() {
+  void aStoredRunKeepsAConversationWithItsWorkflowIdInTheMemoryOfTheApplication() {
+    cluster.deploy(talkType().withOldRules(OldRules.EDITION_2));
+
     assertThat(talk(ID, "two side effects")).isEqualTo("talk2 talk3 z2 z3");
     assertThat(shared.get(ID)).hasSize(8);
   }
 
   @Test
-  void releasedProgramsStillReachTheMemoryOfTheApplication() {
+  void storedRunsStillReachTheMemoryOfTheApplication() {
+    cluster.deploy(talkType().withOldRules(OldRules.EDITION_2));
+
     assertThat(talk("a", "archive")).isEqualTo("1 archived");
     assertThat(talk("b", "side effects only")).isEqualTo("a b2 b3");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"call", "stream", "direct", "other thread"})
-  void edition3RunsNeverShareMessages(String mode) {
+  void runsNeverShareMessages(String mode) {
     shared.add(ID, new UserMessage("outside"));
     RaftoralClient client = cluster.client();
 

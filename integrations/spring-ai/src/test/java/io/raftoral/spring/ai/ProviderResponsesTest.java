@@ -23,6 +23,7 @@ import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -77,7 +78,7 @@ class ProviderResponsesTest {
               "m", new Prices.Price(BigDecimal.ONE, BigDecimal.TEN, new BigDecimal("0.1"), null)));
 
   /** Holds a conversation of several turns, and returns the last answer. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Conversation {
     private final ChatClient chat;
     private final ChatModel model;
@@ -107,7 +108,7 @@ class ProviderResponsesTest {
       return String.valueOf(messages.getLast().getText());
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     String streamInEffect() {
       return String.join(
           "",

@@ -15,6 +15,7 @@ import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +52,7 @@ class RetriesTest {
           ToolCalls.AT_MOST_ONCE);
 
   /** Calls the model once. The input selects the API. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Asker {
     private final ChatClient chat;
     private final ChatModel model;
@@ -71,7 +72,7 @@ class RetriesTest {
           });
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
     String ask(String question) {
       return String.valueOf(chat.prompt(question).call().content());
     }

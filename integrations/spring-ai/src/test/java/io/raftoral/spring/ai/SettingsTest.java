@@ -14,7 +14,6 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -125,21 +124,20 @@ class SettingsTest {
               LargeMedia media = started.getBean(LargeMedia.class);
               WorkflowType<Integer, Boolean> reader =
                   WorkflowType.of(
-                          "reader",
-                          1,
-                          Integer.class,
-                          Boolean.class,
-                          (run, length) -> {
-                            try {
-                              return LargeMedia.isReference(
-                                  (String)
-                                      ToolCalls.AT_MOST_ONCE.call(
-                                          "read", "{}", media, () -> ".".repeat(length)));
-                            } catch (MediaException beyondTheLimitOfSimulatedNodes) {
-                              return false;
-                            }
-                          })
-                      .withOldRules(OldRules.EDITION_2);
+                      "reader",
+                      1,
+                      Integer.class,
+                      Boolean.class,
+                      (run, length) -> {
+                        try {
+                          return LargeMedia.isReference(
+                              (String)
+                                  ToolCalls.AT_MOST_ONCE.call(
+                                      "read", "{}", media, () -> ".".repeat(length)));
+                        } catch (MediaException beyondTheLimitOfSimulatedNodes) {
+                          return false;
+                        }
+                      });
               try (VirtualCluster cluster =
                   SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
                 assertThat(cluster.start(reader, "r", chars).result()).isEqualTo(isStored);

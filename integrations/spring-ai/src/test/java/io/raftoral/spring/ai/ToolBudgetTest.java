@@ -23,7 +23,7 @@ import org.springframework.ai.tool.annotation.Tool;
 /** Tests that an exhausted budget fails the run instead of becoming a tool result. */
 class ToolBudgetTest {
   /** A workflow whose tools call a model. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Writer {
     private final ChatClient chat;
     private final Translator translator;
@@ -38,7 +38,7 @@ class ToolBudgetTest {
     }
 
     @Tool(description = "Translates, by a method of the workflow")
-    @SideEffect
+    @SideEffect(timeout = "1m")
     String own() {
       return translator.translate();
     }

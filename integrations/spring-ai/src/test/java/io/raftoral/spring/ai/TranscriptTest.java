@@ -37,7 +37,7 @@ class TranscriptTest {
   private static final String ID = "case";
 
   /** Answers one question per run, and passes the transcript to the next run. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Talk {
     private final ChatClient chat;
     private final ChatMemory memory;

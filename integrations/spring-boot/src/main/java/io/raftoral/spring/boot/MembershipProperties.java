@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Bootstrap and address settings below {@code raftoral}.
  *
  * @param bootstrap which initial members must be running and empty to create a cluster: majority,
- *     all or never; unless set, all if the node has a workflow of edition 3, otherwise majority
+ *     all or never; all unless set
  * @param bootstrapWait how long an empty initial member first listens for an existing cluster; 2s
  *     unless set
  * @param addresses local overrides for members that have moved, as host:port by node name

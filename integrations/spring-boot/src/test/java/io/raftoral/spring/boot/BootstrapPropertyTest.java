@@ -9,8 +9,6 @@ import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,16 +22,12 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 class BootstrapPropertyTest {
   @ParameterizedTest
   @CsvSource({
-    "2, raftoral.standby=false, true",
-    "3, raftoral.standby=false, false",
-    "3, raftoral.kubernetes.managed=true, false",
-    "3, raftoral.bootstrap=majority, true"
+    "raftoral.standby=false, false",
+    "raftoral.kubernetes.managed=true, false",
+    "raftoral.bootstrap=majority, true"
   })
-  void theDefaultPolicyFollowsTheEdition(
-      int edition, String property, boolean bootstraps, @TempDir Path root) {
-    var echo =
-        WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input)
-            .withOldRules(OldRules.ofEdition(edition));
+  void allInitialMembersAreRequiredByDefault(
+      String property, boolean bootstraps, @TempDir Path root) {
     String second = "127.0.0.1:" + FreePorts.next();
     String peers =
         "n1=127.0.0.1:" + FreePorts.next() + ",n2=" + second + ",n3=127.0.0.1:" + FreePorts.next();
@@ -59,7 +53,6 @@ class BootstrapPropertyTest {
               "raftoral.election-timeout=200ms",
               "raftoral.client.timeout=2s",
               "raftoral.data-dir=" + root.resolve("n1"))
-          .withBean(NodeBuilderCustomizer.class, () -> node -> node.register(echo))
           .run(
               context -> {
                 RaftoralNode node = context.getBean(RaftoralNode.class);

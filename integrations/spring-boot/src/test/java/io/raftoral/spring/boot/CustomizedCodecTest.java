@@ -6,7 +6,6 @@ import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import javax.sql.DataSource;
@@ -30,9 +29,7 @@ class CustomizedCodecTest {
   @Test
   void theClientDecryptsAndUnencryptedTablesAreReported(
       @TempDir Path directory, CapturedOutput log) {
-    var echo =
-        WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input)
-            .withOldRules(OldRules.EDITION_2);
+    var echo = WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
     var codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32]));
     DataSource database = new DriverManagerDataSource("jdbc:h2:mem:customized;DB_CLOSE_DELAY=-1");
     new ApplicationContextRunner()

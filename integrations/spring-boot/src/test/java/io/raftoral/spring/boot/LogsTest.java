@@ -9,6 +9,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -39,10 +40,15 @@ class LogsTest {
               String.class,
               (run, input) -> {
                 log("workflow");
-                run.sideEffect("charge", String.class, call -> logAndLeakMdcEntry("effect")).call();
+                run.sideEffect("charge", String.class, call -> logAndLeakMdcEntry("effect"))
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
                 run.all(
                     List.<Callable<String>>of(
-                        () -> run.sideEffect("ship", String.class, call -> log("beside")).call()));
+                        () ->
+                            run.sideEffect("ship", String.class, call -> log("beside"))
+                                .withTimeout(Duration.ofMinutes(1))
+                                .call()));
                 return log("after");
               })
           .withQuery("state", String.class, (run, none) -> logAndLeakMdcEntry("query"));

@@ -524,7 +524,9 @@ class RaftoralAutoConfigurationTest {
                     String.class,
                     String.class,
                     (run, input) ->
-                        run.sideEffect("charge", String.class, call -> "receipt").call()))
+                        run.sideEffect("charge", String.class, call -> "receipt")
+                            .withTimeout(Duration.ofMinutes(1))
+                            .call()))
         .run(
             context -> {
               assertThat(context.getBean(RaftoralClient.class).start("Order", "o", "\"\"").result())

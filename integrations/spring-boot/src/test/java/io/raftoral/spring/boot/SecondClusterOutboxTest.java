@@ -9,7 +9,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import javax.sql.DataSource;
@@ -29,8 +28,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** An application that sends its second database's starts to another cluster, after startup. */
 class SecondClusterOutboxTest {
   private static final WorkflowType<String, String> ECHO =
-      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
 
   @TempDir private Path directory;
 

@@ -11,7 +11,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,8 +29,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** An application with one {@link Transactions} bean for each of its databases. */
 class TwoDatabasesTest {
   private static final WorkflowType<String, String> ECHO =
-      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
   private static final List<String> NAMES = List.of("orders", "billing");
 
   @ParameterizedTest

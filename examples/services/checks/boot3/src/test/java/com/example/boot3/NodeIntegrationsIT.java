@@ -9,9 +9,9 @@ import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,28 +39,28 @@ class NodeIntegrationsIT {
                     .registerSingleton(
                         "pay",
                         WorkflowType.of(
-                                "pay",
-                                1,
-                                String.class,
-                                Integer.class,
-                                (workflow, id) ->
-                                    workflow
-                                        .sideEffect(
-                                            "insert",
-                                            Integer.class,
-                                            effect ->
-                                                context
-                                                    .getBean(Transactions.class)
-                                                    .once(
-                                                        Integer.class,
-                                                        connection ->
-                                                            context
-                                                                .getBean(JdbcTemplate.class)
-                                                                .update(
-                                                                    "insert into payments values (?)",
-                                                                    id)))
-                                        .call())
-                            .withOldRules(OldRules.EDITION_2)))
+                            "pay",
+                            1,
+                            String.class,
+                            Integer.class,
+                            (workflow, id) ->
+                                workflow
+                                    .sideEffect(
+                                        "insert",
+                                        Integer.class,
+                                        effect ->
+                                            context
+                                                .getBean(Transactions.class)
+                                                .once(
+                                                    Integer.class,
+                                                    connection ->
+                                                        context
+                                                            .getBean(JdbcTemplate.class)
+                                                            .update(
+                                                                "insert into payments values (?)",
+                                                                id)))
+                                    .withTimeout(Duration.ofMinutes(1))
+                                    .call())))
         .properties(
             "spring.config.name=none",
             "spring.application.name=books",

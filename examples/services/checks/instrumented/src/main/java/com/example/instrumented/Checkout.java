@@ -8,7 +8,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class Checkout {
   @Replicated private String status = "NEW";
 
@@ -17,7 +17,7 @@ public class Checkout {
     return status;
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   @WithSpan("charge-card")
   String charge(@SpanAttribute("order") String order, @SpanAttribute long cents) {
     Span.current().setAttribute("attempt", Workflow.attempt());

@@ -25,7 +25,7 @@ data class Order(val id: String, val items: List<Item>, val note: String? = null
 class Refund {
   fun run(order: Order): String = pay(order.id)
 
-  @SideEffect(limit = "bank", limitKey = "accountOf", limitPriority = 2)
+  @SideEffect(timeout = "1m", limit = "bank", limitKey = "accountOf", limitPriority = 2)
   private fun pay(id: String): String = "$id is paid back"
 
   fun accountOf(id: String): String = "account of $id"

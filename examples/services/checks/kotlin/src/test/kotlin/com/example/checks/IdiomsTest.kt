@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource
 /** Each workflow charges "1 EUR" in another way. On three nodes, that must happen exactly once. */
 class IdiomsTest {
   interface Payments {
-    @SideEffect fun charge(cents: Long, currency: String = "EUR"): String
+    @SideEffect(timeout = "1m") fun charge(cents: Long, currency: String = "EUR"): String
   }
 
   class Till : Payments {
@@ -27,41 +27,41 @@ class IdiomsTest {
 
     override fun charge(cents: Long, currency: String) = "$cents $currency".also { calls += it }
 
-    @SideEffect fun take(cents: Long = 1, currency: String = home, format: (String) -> String = { it }) = format(charge(cents, currency))
+    @SideEffect(timeout = "1m") fun take(cents: Long = 1, currency: String = home, format: (String) -> String = { it }) = format(charge(cents, currency))
 
-    @SideEffect fun pay(cents: Long) = charge(cents)
+    @SideEffect(timeout = "1m") fun pay(cents: Long) = charge(cents)
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class InterfaceDefault(private val payments: Payments) {
     fun run(cents: Long) = payments.charge(cents)
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class PrivateDefault(private val till: Till) {
     fun run(cents: Long) = Workflow.all(listOf(cents)) { till.take(cents = it) }.single()
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class OwnDefault(private val till: Till) {
     fun run(cents: Long) = pay(cents)
 
-    @SideEffect private fun pay(cents: Long, currency: String = "EUR") = till.charge(cents, currency)
+    @SideEffect(timeout = "1m") private fun pay(cents: Long, currency: String = "EUR") = till.charge(cents, currency)
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class OwnReference(private val till: Till) {
     fun run(cents: Long) = sequenceOf(cents).map(::pay).single()
 
-    @SideEffect private fun pay(cents: Long) = till.charge(cents)
+    @SideEffect(timeout = "1m") private fun pay(cents: Long) = till.charge(cents)
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class ServiceReference(private val till: Till) {
     fun run(cents: Long) = sequenceOf(cents).map(till::pay).single()
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class ScopeFunctions(private val till: Till) {
     @Replicated private lateinit var receipt: String
 
@@ -71,7 +71,7 @@ class IdiomsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class LazyAndCompanion(private val till: Till) {
     private val receipt by lazy { till.pay(PRICES.getValue(Size.SMALL)) }
 
@@ -90,7 +90,7 @@ class IdiomsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class CollectionOperators(private val till: Till) {
     fun run(cents: Long): String {
       var receipt = ""
@@ -103,7 +103,7 @@ class IdiomsTest {
     private fun Long.paid() = till.pay(this)
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class SealedResult(private val till: Till) {
     sealed interface Outcome {
       data object Pending : Outcome
@@ -121,7 +121,7 @@ class IdiomsTest {
       }
     }
 
-    @SideEffect private fun pay(cents: Long): Outcome = Outcome.Paid(till.charge(cents))
+    @SideEffect(timeout = "1m") private fun pay(cents: Long): Outcome = Outcome.Paid(till.charge(cents))
   }
 
   @ParameterizedTest
@@ -144,7 +144,7 @@ class IdiomsTest {
     fun charge(payments: Payments) = payments.charge(1)
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   class ThroughAHelper(private val payments: Payments) {
     fun run() = Helper.charge(payments)
   }

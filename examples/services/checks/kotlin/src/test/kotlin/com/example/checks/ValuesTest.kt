@@ -41,19 +41,19 @@ class Basket(val line: Line, val outcome: Outcome) {
 
 data class Login(val user: String, private val attempts: Int = 0)
 
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 class EchoBasket {
   fun run(basket: Basket): Basket = basket
 }
 
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 class EchoLogin {
   fun run(login: Login): Login = login
 }
 
 @JvmInline value class Cents(val amount: Long)
 
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 class Reprice {
   @Replicated private var price = 0L
 

@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class Checkout {
   @Replicated private String status = "NEW";
 
@@ -17,7 +17,7 @@ public class Checkout {
     return receipt + " " + status;
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private String charge(String order) {
     return "charged " + order + " as " + Workflow.operationKey().length();
   }

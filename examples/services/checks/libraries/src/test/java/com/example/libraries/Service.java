@@ -53,7 +53,7 @@ public final class Service {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Payment {
     public String run(String id) {
       try {
@@ -63,7 +63,7 @@ public final class Service {
       }
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", notOn = Declined.class)
     String charge(String id) {
       throw id.equals("custom")
           ? new CustomDeclined(52)

@@ -26,7 +26,7 @@ class AbstractTypeTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Lookup {
     public String run(List<Sku> skus, Sku last) {
       return skus.getFirst().code() + last.code();
@@ -49,7 +49,7 @@ class AbstractTypeTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Reservation {
     public String run(String code) {
       try {
@@ -60,7 +60,7 @@ class AbstractTypeTest {
       }
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1m", notOn = SoldOut.class)
     private void reserve(String code) {
       throw new SoldOut(new PlainSku(code));
     }

@@ -69,7 +69,7 @@ class LombokTest {
 
   record All(Built<Cart> built, ForJackson2 jacksonized, Paid paid, Point point) {}
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Echo {
     public All run(All input) {
       return input;
@@ -104,7 +104,7 @@ class LombokTest {
     int y;
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class NeedsNames {
     public void run(Unnamed input) {}
   }

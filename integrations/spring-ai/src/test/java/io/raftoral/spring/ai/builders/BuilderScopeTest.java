@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Bean;
 
 class BuilderScopeTest {
   /** Puts the data of its run into the builder. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Adviser {
     private final ChatClient chat;
     @Replicated private boolean done;

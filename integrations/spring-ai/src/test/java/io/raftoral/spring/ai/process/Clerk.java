@@ -14,7 +14,7 @@ import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.tool.annotation.Tool;
 
 /** An agent that asks a series of questions about a customer's case, with chat memory. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class Clerk {
   static final int QUESTIONS = 9;
 
@@ -48,7 +48,7 @@ public class Clerk {
   }
 
   @Tool(description = "The customer's orders")
-  @SideEffect
+  @SideEffect(timeout = "1m")
   String orders(String customer) {
     return office.call("orders of " + customer);
   }
@@ -60,7 +60,7 @@ public class Clerk {
         : "refused";
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   String pay(String order) {
     return office.call("refund of " + order);
   }

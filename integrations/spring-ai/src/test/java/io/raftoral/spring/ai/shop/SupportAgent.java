@@ -11,7 +11,7 @@ import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.tool.annotation.Tool;
 
 /** Answers customers, and pays refunds after human approval. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class SupportAgent {
   private final ChatClient chat;
   private final Shop shop;
@@ -32,7 +32,7 @@ public class SupportAgent {
   }
 
   @Tool(description = "The customer's orders")
-  @SideEffect
+  @SideEffect(timeout = "1m")
   List<Shop.Order> orders(String customer) {
     return shop.orders(customer);
   }
@@ -45,7 +45,7 @@ public class SupportAgent {
         : "refused";
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   String pay(String order, int cents) {
     return shop.refund(order, cents, "refund-" + order);
   }

@@ -8,7 +8,7 @@ import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.beans.factory.annotation.Value;
 
 /** A workflow that selects a model by its bean name, and has a primitive setting. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class Router {
   private final Map<String, ChatModel> models;
   private final int copies;
@@ -22,7 +22,7 @@ public class Router {
     return (inSideEffect ? askDurably() : ask()).repeat(copies);
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   String askDurably() {
     return ask();
   }

@@ -9,7 +9,7 @@ import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
  * A workflow that delegates translation to another bean. Its input selects where the model is
  * called, and {@code "aloud"} streams the response.
  */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class Writer {
   private final ChatClient chat;
   private final Translator translator;
@@ -33,7 +33,7 @@ public class Writer {
         });
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   String translate() {
     chat.prompt(Translator.QUESTION).stream().content().blockLast();
     return translator.translate("client") + chat.prompt(Translator.QUESTION).call().content();

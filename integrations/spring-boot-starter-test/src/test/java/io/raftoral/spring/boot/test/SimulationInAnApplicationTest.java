@@ -25,8 +25,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 @Isolated
 @ExtendWith(OutputCaptureExtension.class)
 class SimulationInAnApplicationTest {
-  /** Its first attempt times out. Edition 2 does not wait for that attempt's call. */
-  @DistributedWorkflow(edition = 2)
+  /** Its first attempt times out. */
+  @DistributedWorkflow
   public static class Caller {
     private final AtomicInteger processed;
 
@@ -46,7 +46,7 @@ class SimulationInAnApplicationTest {
   }
 
   /** The lint warns that its handler can run twice. */
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Unguarded {
     private boolean closed;
 
@@ -68,16 +68,6 @@ class SimulationInAnApplicationTest {
   void aNegativeAdvanceIsReported(CapturedOutput log) {
     VirtualCluster.of(1).run(cluster -> cluster.advance(Duration.ofHours(-1)));
     assertThat(log).contains("advance(PT-1H) has no effect");
-  }
-
-  @Test
-  void aLateCallThatAnOlderEditionDoesNotAwaitIsReported(CapturedOutput log) {
-    AtomicInteger processed = new AtomicInteger();
-    VirtualCluster.of(1)
-        .register(Caller.class, processed)
-        .run(cluster -> cluster.start(Caller::run, "late").result(Duration.ofHours(1)));
-    assertThat(processed).hasValue(1);
-    assertThat(log).contains("workflow late has ended, but a simulated call");
   }
 
   @Test

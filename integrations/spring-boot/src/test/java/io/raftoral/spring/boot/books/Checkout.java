@@ -20,7 +20,7 @@ public class Checkout {
     return "paid " + book(id, cents);
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private int book(String id, int cents) {
     return transactions.once(
         Integer.class,

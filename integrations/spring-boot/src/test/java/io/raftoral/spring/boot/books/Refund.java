@@ -9,7 +9,7 @@ import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Calls a side effect of a transactional bean. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class Refund {
   private final Credits credits;
 
@@ -31,7 +31,7 @@ public class Refund {
     }
 
     @Transactional
-    @SideEffect(retry = @Retry(attempts = 2, backoff = "1ms"))
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 2, backoff = "1ms"))
     public int insert(String id) {
       jdbc.sql("INSERT INTO orders (id, cents) VALUES (?, ?)")
           .params(id, Workflow.attempt())

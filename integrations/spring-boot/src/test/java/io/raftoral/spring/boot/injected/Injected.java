@@ -14,7 +14,7 @@ public class Injected {
     charge();
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private void charge() {
     bank.run();
   }

@@ -37,7 +37,7 @@ public class Greeting {
     return greet();
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private String greet() {
     nobody.ifAvailable(Runnable::run);
     return word + ", " + whom;

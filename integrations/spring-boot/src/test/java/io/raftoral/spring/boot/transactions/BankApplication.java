@@ -1,7 +1,8 @@
 package io.raftoral.spring.boot.transactions;
 
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,17 +63,18 @@ class BankApplication {
   @Bean
   WorkflowType<String, Integer> effectWorkflow(Effects effects) {
     return WorkflowType.of(
-            "effect",
-            1,
-            String.class,
-            Integer.class,
-            (context, id) ->
-                context
-                    .sideEffect(
-                        "run",
-                        Integer.class,
-                        effect -> Objects.requireNonNull(effects.byId().get(id)).get())
-                    .call())
-        .withOldRules(OldRules.EDITION_2);
+        "effect",
+        1,
+        String.class,
+        Integer.class,
+        (context, id) ->
+            context
+                .sideEffect(
+                    "run",
+                    Integer.class,
+                    effect -> Objects.requireNonNull(effects.byId().get(id)).get())
+                .withTimeout(Duration.ofMinutes(1))
+                .withRetry(RetryPolicy.NONE)
+                .call());
   }
 }

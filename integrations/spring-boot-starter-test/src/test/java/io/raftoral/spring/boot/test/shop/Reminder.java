@@ -20,7 +20,7 @@ class Reminder {
     return charge(order);
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private String charge(String order) {
     return bank.charge(order);
   }

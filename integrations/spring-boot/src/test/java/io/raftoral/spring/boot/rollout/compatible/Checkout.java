@@ -30,17 +30,17 @@ public class Checkout {
         });
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private void screen(String order) {
     ledger.record("screen", order);
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private void charge(String order) {
     ledger.record("charge", order);
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private void refund(String order) {
     ledger.record("refund", order);
   }

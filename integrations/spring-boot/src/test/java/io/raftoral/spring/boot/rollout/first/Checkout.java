@@ -26,12 +26,12 @@ public class Checkout {
         });
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private void charge(String order) {
     ledger.record("charge", order);
   }
 
-  @SideEffect
+  @SideEffect(timeout = "1m")
   private void refund(String order) {
     ledger.record("refund", order);
   }
