@@ -17,7 +17,6 @@ import io.raftoral.simulation.run.RunResult;
 import io.raftoral.simulation.run.Simulation;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.workflow.base.Durations;
-import io.raftoral.workflow.base.EditionFeature;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -82,11 +81,6 @@ public final class SimulateCommand implements Callable<Integer> {
       description =
           "Which nodes own workflows, with --profile workflow (default: derived from the seed).")
   private @Nullable String owners;
-
-  @Option(
-      names = "--edition",
-      description = "The edition of all workflow code (default: derived from the seed).")
-  private @Nullable Integer edition;
 
   @Option(
       names = "--time-limit",
@@ -178,16 +172,6 @@ public final class SimulateCommand implements Callable<Integer> {
         throw new IllegalArgumentException("--log must be none or full, but is " + log);
       }
       policy = parseOwners();
-      if (edition != null
-          && (edition < 1
-              || edition > EditionFeature.NEWEST_EDITION
-              || planted != null
-              || planFile != null)) {
-        throw new IllegalArgumentException(
-            "--edition must be "
-                + EditionFeature.EDITIONS
-                + ", and cannot be combined with --plan or --planted");
-      }
       String bug = planted;
       if (bug != null) {
         if (planFile != null) {
@@ -242,9 +226,6 @@ public final class SimulateCommand implements Callable<Integer> {
 
   private SimPlan plan(long seed, Profile faultProfile) {
     SimPlan plan = PlanGenerator.generate(seed, faultProfile, nodes);
-    if (edition != null && plan.workload().workflows() > 0) {
-      plan = plan.withWorkload(plan.workload().withEdition(edition));
-    }
     return policy == null ? plan : plan.withWorkload(plan.workload().withOwners(policy));
   }
 
@@ -425,7 +406,7 @@ public final class SimulateCommand implements Callable<Integer> {
     // Regression plans run last, so that a short search spends its time on new plans.
     boolean complete = runner[0].counts().runs() == range.count();
     int regression =
-        complete && range.count() > 1 && nodes == 0 && edition == null
+        complete && range.count() > 1 && nodes == 0
             ? regressions(faultProfile, interrupted)
             : ExitCodes.OK;
     return regression != ExitCodes.OK
@@ -434,8 +415,8 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private int summary(SeedRange range, Profile faultProfile, SeedRunner runner, Duration elapsed) {
-    // A fixed cluster size, ownership mode or edition makes some paths unreachable.
-    if (nodes == 0 && policy == null && edition == null) {
+    // A fixed cluster size or ownership mode makes some paths unreachable.
+    if (nodes == 0 && policy == null) {
       List<Mark> missing =
           RequiredMarks.of(faultProfile).missing(runner.counts().runs(), runner.marks());
       if (!missing.isEmpty()) {

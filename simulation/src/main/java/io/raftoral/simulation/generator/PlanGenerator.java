@@ -95,19 +95,6 @@ public final class PlanGenerator {
    * @param nodes the number of voters, or 0 to derive it from the seed
    */
   public static SimPlan generate(long seed, Profile profile, int nodes) {
-    SimPlan plan = generateInEdition1(seed, profile, nodes);
-    return plan.workload().workflows() == 0
-        ? plan
-        : plan.withWorkload(plan.workload().withEdition(edition(seed)));
-  }
-
-  /** Half of the plans have edition 1, because only that can use both schedulers. */
-  private static int edition(long seed) {
-    SimRandom random = SimRandom.named(seed, "plan.edition");
-    return random.pick(true, false) ? 1 : random.pick(2, 3, 3);
-  }
-
-  private static SimPlan generateInEdition1(long seed, Profile profile, int nodes) {
     if (profile == Profile.BOOTSTRAP) {
       // Each scenario chooses its own hosts and faults.
       return new SimPlan(

@@ -296,8 +296,7 @@ public enum PlantedBug {
   PERMIT_COUNTS_FROM_ANSWER(
       "a permit counts from when the answer comes, and not from when it was asked for",
       Profile.OWNERS,
-      // Grace periods delay the reassignment of nearly every busy slot, which hides this bug. A
-      // cluster below format 4 has none.
+      // Grace periods delay the reassignment of nearly every busy slot, which hides this bug.
       new Skips(Names.OWNERS + "Ownership", "reportLongRunning"),
       new VariableAsks(
           Names.OWNERS + "OwnerLease", "lambda$renew$0", 1, "runtime", Names.RUNTIME, "nowMs"),
@@ -364,19 +363,7 @@ public enum PlantedBug {
       "a side effect's token is as old as its workflow's owner, so that whoever has seen a newer one refuses it",
       Profile.OWNERS,
       new CallGivesFirst(Names.OWNERS + "Ownership", "fencingToken", "max", 0)),
-  // Upgrades: data that the group's format does not support yet, or no longer has.
-  SCHEDULE_FIELD_TOO_EARLY(
-      "schedules are stored with a field that nodes of the older release leave out",
-      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "withLastDueTime", "format", 2)),
-  HEADERS_TOO_EARLY(
-      "runs get headers before every node can store them",
-      new CallAnswers(Names.ENGINE + "request.Commands", "headers", "format", 2)),
-  CONTINUED_IDS_TOO_EARLY(
-      "ids are stored with the first run that they go on from before every node does so",
-      new CallAnswers(Names.STATE_WRITER, "encodeIdRecord", "format", 3)),
-  OLD_TIMERS_STAY(
-      "the index of timers, which newer formats do not have, is not removed with the old format",
-      new CallAnswers(Names.STATE_WRITER, "raiseFormat", "deleteRange", 0)),
+  // Starts, schedules and queues.
   START_TWICE(
       "a start does not look whether its id is taken",
       new CallAnswers(Names.ENGINE + "state.apply.Starts", "start", "info", 0)),
@@ -579,33 +566,21 @@ public enum PlantedBug {
   TIMER_INTERRUPTS_HANDLER(
       "an event resumes code while a handler is exclusive",
       new CallAnswers(Names.REPLICA + "BranchTurn", "resume", "mayResume", 1)),
-  RESTART_CHANGES_SCHEDULER(
-      "a restart that copies entries gets the scheduler of new runs",
-      new CallAnswers(Names.ENGINE + "state.apply.Starts", "rulesOfRestart", "allMatch", 1)),
   REPLAY_USES_DEPLOYED_LIMIT(
       "replay ignores the recorded concurrency limit of a fork",
       new CallAnswers(Names.OPERATION + "CooperativeFork", "run", "atOnce", 0)),
 
-  // Editions.
+  // Cancellation, starts and idempotency keys.
   CANCELLED_CODE_CONTINUES(
-      "edition 2 code that catches its cancellation can start further steps",
+      "code that catches its cancellation can start further steps",
       Profile.WAKEUPS,
       new Skips(Names.REPLICA + "BranchCancellation", "refuseIfCancelled")),
-  EDITION_1_AWAITS_HANDLERS(
-      "an edition 1 run waits for its handlers",
-      Profile.WAKEUPS,
-      new CallAnswers(Names.OPERATION + "HandlerBranches", "finishHandlers", "has", 1)),
-  EDITION_2_STARTS_TOO_EARLY(
-      "code gets a run of an older edition in a new cluster",
+  STARTS_BEFORE_ANNOUNCEMENT(
+      "a run that starts before its type is announced gets the rules of an older release",
       new Returns(Names.CLUSTER + "EditionRollout", "pendingEdition", 0)),
-  ROLLBACK_CHANGES_KEYS(
-      "the retries of an edition 3 run get new idempotency keys after a rollback to older code",
-      Profile.DEPLOY,
-      new CallAnswers(Names.OPERATION + "EffectCall", "keyScope", "has", 0)),
-  OPEN_RUNS_KEEP_CHANGING_KEYS(
-      "edition 3 code gives each retry of an older run a new idempotency key",
-      Profile.DEPLOY,
-      new CallAnswers(Names.OPERATION + "EffectCall", "keyScope", "isIn", 0)),
+  RETRIES_CHANGE_KEYS(
+      "each retry of an at-least-once step gets a new idempotency key",
+      new BranchForced(Names.OPERATION + "EffectCall", "keyScope", 0, true)),
 
   // The memory budget.
   EVICTED_RUN_MISSES_ITS_TIMER(
@@ -737,7 +712,7 @@ public enum PlantedBug {
       Profile.QUEUES,
       new ReadsOtherField(
           Names.PLACE_STATE, "lambda$revokeExpired$0", "granted", "isRequestWritten")),
-  // More bugs for lost disks, snapshots and upgrades.
+  // More bugs for lost disks and snapshots.
   FOUNDING_LEARNED_WITH_THE_LOG(
       "a node that gets a snapshot does not know the group's founding before its log is written",
       new OneCallAnswers(Names.RAFT + "Follower", "receive", "learn", 1, 0)),
@@ -747,18 +722,6 @@ public enum PlantedBug {
   SNAPSHOT_PART_TAKEN_TWICE(
       "a part of a snapshot is taken wherever it belongs",
       new CallAnswers(Names.DRIVER + "SnapshotReceiver", "arrived", "equals", 1)),
-  FORMAT_RAISED_BESIDE_AN_OLD_NODE(
-      "the group gets a new format while a member does not know it",
-      Profile.UPGRADE,
-      new Returns(Names.CLUSTER + "ClusterCapabilities", "announcedFormat", 3)),
-  NEW_REQUESTS_TOO_EARLY(
-      "the log holds what only the newer release understands",
-      Profile.UPGRADE,
-      new Skips(Names.CLUSTER + "ClusterCapabilities", "requireFormat")),
-  RELEASE_NAMED_TOO_EARLY(
-      "runs end with a field that older nodes leave out",
-      Profile.UPGRADE,
-      new CallAnswers(Names.OPERATION + "RunCode", "run", "format", 3)),
 
   // Rollouts and rollbacks of workflow code.
   MARKER_TAKEN_BY_OLDER_RUNS(

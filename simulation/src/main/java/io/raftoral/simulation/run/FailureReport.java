@@ -46,7 +46,6 @@ public final class FailureReport {
           + " (profile "
           + plan.profile()
           + (owners == null ? "" : ", owners " + owners)
-          + (plan.workload().edition() > 1 ? ", edition " + plan.workload().edition() : "")
           + ", "
           + plan.nodes()
           + " nodes): "

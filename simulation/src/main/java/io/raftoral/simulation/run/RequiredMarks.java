@@ -55,11 +55,7 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
           case UPGRADE ->
               common(Mark.FORMAT_RAISED, Mark.EFFECT_INTERRUPTED, Mark.DEADLINES_CHECKED);
           case DEPLOY ->
-              common(
-                  Mark.FORMAT_RAISED,
-                  Mark.EFFECT_INTERRUPTED,
-                  Mark.ATTEMPT_REPEATED_IN_ANOTHER_EDITION,
-                  Mark.DEADLINES_CHECKED);
+              common(Mark.FORMAT_RAISED, Mark.EFFECT_INTERRUPTED, Mark.DEADLINES_CHECKED);
           case OWNERS ->
               common(
                   Mark.SLOTS_REVOKED,
@@ -104,10 +100,6 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
                   Mark.QUEUE_DELETED,
                   Mark.DEADLINES_CHECKED);
         };
-    if (marks.contains(Mark.DEADLINES_CHECKED)) {
-      // The profile runs workflows.
-      marks.addAll(List.of(Mark.EDITION_1_RUN, Mark.EDITION_2_RUN, Mark.EDITION_3_RUN));
-    }
     if (profile == Profile.WORKFLOW) {
       // Its queues are too short; the queues profile requires these marks.
       marks.remove(Mark.QUEUE_PURGED);

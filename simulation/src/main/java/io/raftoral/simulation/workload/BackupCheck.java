@@ -11,7 +11,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
@@ -30,7 +29,6 @@ final class BackupCheck {
   private static final long REPLAY_TIMEOUT_MS = 60_000;
 
   private final int node;
-  private final int edition;
   private final WorkflowCluster cluster;
   private final ReferenceState reference;
   private final Marks marks;
@@ -48,9 +46,7 @@ final class BackupCheck {
       WorkflowCluster cluster,
       ReferenceState reference,
       Marks marks,
-      ValueStorage values,
-      int edition) {
-    this.edition = edition;
+      ValueStorage values) {
     this.node = node;
     this.cluster = cluster;
     this.reference = reference;
@@ -89,7 +85,6 @@ final class BackupCheck {
   private void replayRuns(SimRuntime runtime, WatchCheck watches) {
     WorkflowType<?, ?> type =
         OperatedWorkflow.type(
-            new StepOptions(edition),
             effect -> {
               require(false, "a replay to execute no side effect", effect);
               return "";
@@ -98,13 +93,7 @@ final class BackupCheck {
     EngineConfig config =
         EngineConfig.of("sim", "replay", 1).withEnvelopes(values.withoutOutages());
     WorkflowEngine engine =
-        new WorkflowEngine(
-            config,
-            List.of(type.withOldRules(OldRules.ofEdition(edition))),
-            store,
-            runtime,
-            NodeListener.NONE,
-            _ -> 1);
+        new WorkflowEngine(config, List.of(type), store, runtime, NodeListener.NONE, _ -> 1);
     engine.setOrigin("backup");
     watches.checkRestored(engine);
     JournalReplays replays = engine.bindForReplay();

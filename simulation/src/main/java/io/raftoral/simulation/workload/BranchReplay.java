@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,12 +70,10 @@ final class BranchReplay {
         case 'T' -> cursor.sleep(Program.LONG_SLEEP);
         case 'k' -> {}
         case 'l', 'x' -> cursor.see(outcome(effect(cursor.seen())));
-        case 'm' ->
-            cursor.see(replayAtMostOnce(branch -> outcome(branch.effectOnce(cursor.seen()))));
+        case 'm' -> cursor.see(outcome(effectOnce(cursor.seen())));
         case 'r', 'h' -> cursor.see(replayWithRetries(cursor.seen(), false));
         case 'e' -> cursor.see(withTotalTimeout(cursor.seen()));
-        case 'R', 'V' ->
-            cursor.see(replayAtMostOnce(branch -> branch.replayWithRetries(cursor.seen(), true)));
+        case 'R', 'V' -> cursor.see(replayWithRetries(cursor.seen(), true));
         case 's' -> {
           long deadlineMs = cursor.timer(Program.WAIT_TIMEOUT);
           HistoryEntry event = cursor.await("signal", "timer-fired");
@@ -136,7 +133,7 @@ final class BranchReplay {
   /** Replays an at-most-once effect. Once it has started, its outcome precedes a cancellation. */
   private String effectOnce(long inputHash) {
     EffectLedger.Place place = cursor.startEffect(inputHash);
-    while (cursor.isShared() && !List.of("cancel", "effect").contains(cursor.next().kind())) {
+    while (!List.of("cancel", "effect").contains(cursor.next().kind())) {
       if (cursor.next().kind().equals("intent")) {
         cursor.take("intent");
       } else {
@@ -180,50 +177,6 @@ final class BranchReplay {
       }
       cursor.sleep(backoff);
     }
-  }
-
-  /**
-   * Replays an at-most-once effect, which has its own branch if updates may be handled meanwhile.
-   */
-  private String replayAtMostOnce(Function<BranchReplay, String> effect) {
-    if (!cursor.handles() || cursor.isShared()) {
-      return effect.apply(this);
-    }
-    cursor.cancellable();
-    HistoryEntry fork = cursor.take("fork-all");
-    JournalCursor child = cursor.branch(fork, 0);
-    BranchReplay branch = new BranchReplay(child);
-    String outcome = Program.UNKNOWN;
-    RuntimeException thrown = null;
-    try {
-      try {
-        outcome = effect.apply(branch);
-      } catch (JournalCursor.Cancelled cancelled) {
-        thrown = cancelled;
-      }
-      child.end("branch-end");
-    } catch (JournalCursor.Stopped stopped) {
-      thrown = stopped;
-    }
-    boolean failed = !replayJoin().equals("all");
-    if (thrown != null) {
-      throw thrown;
-    }
-    require(
-        failed == !outcome.chars().allMatch(Character::isDigit), child + " resulted in " + outcome);
-    return outcome;
-  }
-
-  /**
-   * Reads a join, and returns {@code "all"} or the branch whose end completed it. In the latter
-   * case, a second join entry may follow, for awaiting the remaining branches.
-   */
-  private String replayJoin() {
-    String decidedBy = cursor.awaitUncancellable("join").value();
-    if (!cursor.isShared() && cursor.handles() && !decidedBy.equals("all")) {
-      cursor.awaitUncancellable("join");
-    }
-    return decidedBy;
   }
 
   private static String outcome(String value) {
@@ -295,7 +248,7 @@ final class BranchReplay {
     for (JournalCursor child : cursor.branches(fork, block.parts().size())) {
       ends.add(branch(child, block.parts().get(ends.size())));
     }
-    String decidedBy = replayJoin();
+    String decidedBy = cursor.awaitUncancellable("join").value();
     boolean awaitedAllBranches = decidedBy.equals("all");
     int decidingBranch =
         awaitedAllBranches ? 0 : Integer.parseInt(decidedBy.substring("branch ".length()));
@@ -319,7 +272,7 @@ final class BranchReplay {
           default -> !awaitedAllBranches;
         };
     require(isValidJoin, "branch " + decidingBranch + " cannot have decided the join of " + kind);
-    if (awaitedAllBranches && cursor.isEdition3()) {
+    if (awaitedAllBranches) {
       // Every branch of an any has thrown, and a cancellation takes precedence over failures.
       for (Ended each : ends) {
         if (each.thrown() instanceof JournalCursor.Cancelled cancelled) {

@@ -1,13 +1,11 @@
 package io.raftoral.simulation.workload;
 
-import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.net.ConnectException;
 import java.util.List;
 
@@ -32,22 +30,13 @@ final class DeployedPrograms {
     /** Runs a side effect, which takes some time. */
     void call(EffectContext effect) throws InterruptedException, ConnectException;
 
-    /** Adds the options that this build writes. */
-    Effect<Boolean> withOptions(Effect<Boolean> effect);
-
     /** A replica whose earlier steps are committed has continued without the marked step. */
     void skippedFee(String workflowId);
   }
 
   private DeployedPrograms() {}
 
-  static List<WorkflowType<?, ?>> build(boolean isNew, int edition, Observer observer) {
-    return types(isNew, observer).stream()
-        .<WorkflowType<?, ?>>map(type -> type.withOldRules(OldRules.ofEdition(edition)))
-        .toList();
-  }
-
-  private static List<WorkflowType<?, ?>> types(boolean isNew, Observer observer) {
+  static List<WorkflowType<?, ?>> build(boolean isNew, Observer observer) {
     WorkflowType<String, String> parent = type(PARENT, 1, DeployedPrograms::parent);
     return isNew
         ? List.of(
@@ -111,7 +100,7 @@ final class DeployedPrograms {
           observer.call(call);
           return true;
         };
-    observer.withOptions(context.sideEffect(effect, Boolean.class, body)).call();
+    context.sideEffect(effect, Boolean.class, body).withTimeout(Program.LONG_TIMEOUT).call();
   }
 
   private static String parent(WorkflowContext context, String input) {

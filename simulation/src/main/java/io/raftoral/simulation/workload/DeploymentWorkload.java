@@ -8,7 +8,6 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
-import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
@@ -43,8 +42,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>No run fails, and a replica blocks only when a complete rollout is rolled back.
  * </ul>
  *
- * <p>The new build may also have a later edition. If that is 3, the steps fail at times, and the
- * new build omits the options that the old one needs for its retries.
+ * <p>The steps fail at times, and must keep their idempotency keys across the deployments.
  */
 final class DeploymentWorkload {
   private static final String PREFIX = "deploy-";
@@ -74,8 +72,6 @@ final class DeploymentWorkload {
   private final WorkflowCluster cluster;
   private final SimRandom random;
   private final KeyRules keys;
-  private final int oldEdition;
-  private final int newEdition;
 
   /** The nodes whose next process has the new build. */
   private final Set<Integer> nodesWithNewBuild = new TreeSet<>();
@@ -91,11 +87,8 @@ final class DeploymentWorkload {
   private boolean rollingForward = true;
   private boolean healed;
 
-  DeploymentWorkload(World world, WorkflowCluster cluster, KeyRules keys, int edition) {
+  DeploymentWorkload(World world, WorkflowCluster cluster, KeyRules keys) {
     this.keys = keys;
-    newEdition = edition;
-    SimRandom editions = world.random("old edition");
-    oldEdition = edition == 3 ? editions.pick(1, 2, 2, 2, 3) : editions.pick(1, edition);
     this.world = world;
     this.cluster = cluster;
     random = world.random("deployments");
@@ -166,28 +159,20 @@ final class DeploymentWorkload {
   /** The types of a process that starts now. */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     boolean isOld = !nodesWithNewBuild.contains(node);
-    StepOptions options = new StepOptions(isOld ? oldEdition : newEdition);
-    boolean retries = new StepOptions(newEdition).hasSafeDefaults();
     return DeployedPrograms.build(
         !isOld,
-        options.edition(),
         new DeployedPrograms.Observer() {
           @Override
           public void call(EffectContext effect) throws InterruptedException, ConnectException {
-            keys.checkWithoutTimeouts(effect, node, options);
+            keys.check(effect, node, false);
             Run run = runs.get(effect.workflowId());
             if (run != null && effect.effect().equals(DeployedPrograms.FEE)) {
               run.onFee(node);
             }
             runtime.sleep(random.exponential(healed ? POLL_NANOS : EFFECT_NANOS));
-            if (retries && effect.attempt() <= MAX_FAILURES && random.chance(FAIL_CHANCE)) {
+            if (effect.attempt() <= MAX_FAILURES && random.chance(FAIL_CHANCE)) {
               throw new ConnectException("refused");
             }
-          }
-
-          @Override
-          public Effect<Boolean> withOptions(Effect<Boolean> effect) {
-            return retries ? options.asInEdition3(effect) : effect;
           }
 
           @Override

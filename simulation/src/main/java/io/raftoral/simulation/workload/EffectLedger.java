@@ -33,8 +33,8 @@ final class EffectLedger {
   /**
    * One execution of a side effect.
    *
-   * @param shown the effect's input: a hash of all values that its workflow had observed @param
-   *     known the last position of its branch that any node had applied at its start; 0 if leases
+   * @param shown the effect's input: a hash of all values that its workflow had observed
+   * @param known the last position of its run that any node had applied at its start; 0 if leases
    *     cannot be trusted
    */
   record Call(
@@ -84,29 +84,9 @@ final class EffectLedger {
    * @param calls in order
    * @param answers what they returned, as {@code run/place/value}
    */
-  record Seen(
-      List<Call> calls,
-      Set<String> answers,
-      Set<Long> cooperativeRuns,
-      Set<Long> edition2Runs,
-      Set<Long> edition3Runs,
-      Map<Long, Set<Place>> zeroTimers) {
-    Seen(Set<Long> cooperativeRuns, Set<Long> edition2Runs) {
-      this(cooperativeRuns, edition2Runs, Set.of(), Map.of());
-    }
-
-    Seen(
-        Set<Long> cooperativeRuns,
-        Set<Long> edition2Runs,
-        Set<Long> edition3Runs,
-        Map<Long, Set<Place>> zeroTimers) {
-      this(
-          new ArrayList<>(),
-          new HashSet<>(),
-          cooperativeRuns,
-          edition2Runs,
-          edition3Runs,
-          zeroTimers);
+  record Seen(List<Call> calls, Set<String> answers, Map<Long, Set<Long>> zeroTimers) {
+    Seen(Map<Long, Set<Long>> zeroTimers) {
+      this(new ArrayList<>(), new HashSet<>(), zeroTimers);
     }
 
     /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
@@ -216,11 +196,6 @@ final class EffectLedger {
         .count();
   }
 
-  /** Whether the program that was started last uses the cooperative scheduler. */
-  boolean isNewestProgramCooperative() {
-    return journals.isNewestProgramCooperative();
-  }
-
   /** How many effects have begun. */
   long calls() {
     return calls;
@@ -233,14 +208,7 @@ final class EffectLedger {
 
   /** Returns a workflow's calls to the service. */
   Seen seen(String workflowId) {
-    return byWorkflow.computeIfAbsent(
-        workflowId,
-        id ->
-            new Seen(
-                journals.cooperativeRuns(),
-                journals.edition2Runs(),
-                journals.edition3Runs(),
-                journals.zeroTimers()));
+    return byWorkflow.computeIfAbsent(workflowId, _ -> new Seen(journals.zeroTimers()));
   }
 
   /**
@@ -251,7 +219,7 @@ final class EffectLedger {
   Call begin(EffectContext effect, int node, boolean once, long shown) {
     long run = runOf(effect);
     Place place = placeOf(effect);
-    long last = journals.lastPosition(run, place.branch());
+    long last = journals.lastPosition(run);
     Call call = new Call(effect, node, run, place, shown, world.nowNanos(), leasesHold ? last : 0);
     calls++;
     boolean contextIsCorrect =
@@ -370,9 +338,8 @@ final class EffectLedger {
     String key = effect.operationKey();
     String prefix = key.substring(0, key.lastIndexOf("/" + run + "/"));
     String known = prefixes.putIfAbsent(run, prefix);
-    // Two prefixes are valid, because runs of the first format have no cluster ID.
     boolean clusterIdChanged =
-        clusters.add(prefix.substring(0, prefix.indexOf('/'))) && clusters.size() > 2;
+        clusters.add(prefix.substring(0, prefix.indexOf('/'))) && clusters.size() > 1;
     if (known != null && !known.equals(prefix) || clusterIdChanged) {
       cluster.violated(
           Invariant.I9_JOURNAL,

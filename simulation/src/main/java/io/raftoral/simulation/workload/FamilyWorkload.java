@@ -16,7 +16,6 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -48,7 +47,6 @@ final class FamilyWorkload {
   private final SimRandom random;
   private final IntSupplier version;
   private final boolean[] acknowledged = new boolean[CLIENTS];
-  private boolean started;
   private boolean finished;
 
   FamilyWorkload(WorkloadContext shared, IntSupplier version) {
@@ -155,12 +153,8 @@ final class FamilyWorkload {
     }
   }
 
-  /**
-   * Describes the unfinished work, or returns null. If the workload has not started yet, this call
-   * disables it, because some clusters never reach the state format that it needs.
-   */
+  /** Describes the unfinished work, or returns null. */
   @Nullable String waitsFor() {
-    finished |= !started;
     return finished ? null : "workflow " + ID + " has not finished";
   }
 
@@ -178,10 +172,9 @@ final class FamilyWorkload {
   }
 
   private void inspect(WorkflowEngine engine) {
-    if (finished || !FormatFeature.WORKFLOW_MESSAGES.isIn(engine.views().format())) {
+    if (finished) {
       return;
     }
-    started = true;
     RunDescription run = engine.views().describe(ID);
     if (run != null && run.summary().status().ended()) {
       finished = true;

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/** Tracks the attempts of edition 3 code, which may finish before their run times out. */
+/** Tracks the attempts of steps, which may finish before their run times out. */
 final class FinishingAttempts {
   /** How often the engine looks whether the attempts of an overdue run have ended. */
   private static final long RECHECK_MS = 1_000;
@@ -23,11 +23,7 @@ final class FinishingAttempts {
     this.nowMs = nowMs;
   }
 
-  void perform(EffectContext effect, StepOptions code, Work work) throws InterruptedException {
-    if (!code.hasSafeDefaults()) {
-      work.run();
-      return;
-    }
+  void perform(EffectContext effect, Work work) throws InterruptedException {
     long run = EffectLedger.runOf(effect);
     runningByRun.merge(run, 1, Integer::sum);
     try {

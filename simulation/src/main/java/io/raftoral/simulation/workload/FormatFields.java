@@ -6,7 +6,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.simulation.workflow.StateKey;
-import io.raftoral.workflow.wire.Format;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,23 +20,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protobuf fields that each cluster format allows in commands and records. Older releases
- * ignore unknown fields, so using one too early would make nodes diverge silently.
+ * The protobuf fields of commands and records that the older release of {@link RollingUpgrade}
+ * knows. It ignores unknown fields, so using one before the format is raised would make nodes
+ * diverge silently.
  *
- * <p>Each format's resource has one line per message, with its name and field numbers.
+ * <p>The resource of its format has one line per message, with its name and field numbers.
  */
 final class FormatFields {
-  private static final List<Map<String, Set<Integer>>> BY_FORMAT =
-      List.of(
-          read(Format.FIRST),
-          read(Format.SECOND),
-          read(Format.THIRD),
-          read(Format.FOURTH),
-          read(Format.FIFTH),
-          read(Format.SIXTH),
-          read(Format.SEVENTH),
-          read(Format.EIGHTH),
-          read(Format.NINTH));
+  private static final Map<String, Set<Integer>> KNOWN = read(RollingUpgrade.OLDER_FORMAT);
 
   private FormatFields() {}
 
@@ -62,20 +52,13 @@ final class FormatFields {
     }
   }
 
-  /** Returns a field of the message that this format does not allow, or null. */
-  static @Nullable String tooEarly(int format, Message message) {
-    return format > BY_FORMAT.size()
-        ? null
-        : findDisallowedField(BY_FORMAT.get(format - 1), message);
-  }
-
-  private static @Nullable String findDisallowedField(
-      Map<String, Set<Integer>> allowedFields, Message message) {
+  /** Returns a field of the message that the older release does not know, or null. */
+  static @Nullable String unknownField(Message message) {
     String fullName = message.getDescriptorForType().getFullName();
     String name = fullName.substring(fullName.lastIndexOf(".v1.") + ".v1.".length());
     for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
       FieldDescriptor field = set.getKey();
-      if (!allowedFields.getOrDefault(name, Set.of()).contains(field.getNumber())) {
+      if (!KNOWN.getOrDefault(name, Set.of()).contains(field.getNumber())) {
         return name + "." + field.getName();
       }
       for (Object value : set.getValue() instanceof List<?> all ? all : List.of(set.getValue())) {
@@ -85,7 +68,7 @@ final class FormatFields {
                 : value instanceof ByteString bytes && field.getName().equals("outcomes")
                     ? parse(WorkflowProto.Outcome.getDefaultInstance(), bytes)
                     : null;
-        String found = inner == null ? null : findDisallowedField(allowedFields, inner);
+        String found = inner == null ? null : unknownField(inner);
         if (found != null) {
           return found;
         }
@@ -94,15 +77,10 @@ final class FormatFields {
     return null;
   }
 
-  /** Returns a field of a stored record that this format does not allow, or null. */
-  static @Nullable String tooEarly(int format, StateKey key, byte[] value) {
-    if (key.isId() && format < Format.THIRD && value.length != Long.BYTES) {
-      return "more than the number of a run";
-    }
-    Message prototype = format > BY_FORMAT.size() ? null : key.message();
-    return prototype == null
-        ? null
-        : tooEarly(format, parse(prototype, ByteString.copyFrom(value)));
+  /** Returns a field of a stored record that the older release does not know, or null. */
+  static @Nullable String unknownField(StateKey key, byte[] value) {
+    Message prototype = key.message();
+    return prototype == null ? null : unknownField(parse(prototype, ByteString.copyFrom(value)));
   }
 
   private static Message parse(Message prototype, ByteString bytes) {

@@ -8,8 +8,6 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Report;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.world.SimRandom;
-import io.raftoral.workflow.base.EditionFeature;
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -31,30 +29,23 @@ import org.jspecify.annotations.Nullable;
  * that applies it.
  */
 final class JournalChecks {
-  private static final int FORK_BYTES = 2 * Integer.BYTES;
-
-  private record Branch(long run, String label) {}
 
   private record Proposed(Place place, WorkflowProto.By by) {}
 
-  private record Place(long run, ByteString branch, long position) {}
+  private record Place(long run, long position) {}
 
   private final Report report;
   private final LogOrder order;
   private final OwnerHistory owners;
   private final Map<StateKey, Long> records = new HashMap<>();
-  private final Map<Branch, Long> lastPositions = new HashMap<>();
+  private final Map<Long, Long> lastPositions = new HashMap<>();
   private final Map<Place, WorkflowProto.By> authors = new HashMap<>();
 
   /** All proposed outcomes, including rejected ones. */
   private final Set<Proposed> proposed = new HashSet<>();
 
-  private final Set<Long> cooperativeRuns = new HashSet<>();
-  private final Set<Long> edition2Runs = new HashSet<>();
-  private final Set<Long> edition3Runs = new HashSet<>();
-  private final Map<Long, Set<EffectLedger.Place>> zeroTimers = new HashMap<>();
+  private final Map<Long, Set<Long>> zeroTimers = new HashMap<>();
   private long positions;
-  private long newestProgram;
 
   /**
    * Creates the checks for an empty cluster.
@@ -73,55 +64,14 @@ final class JournalChecks {
     return positions;
   }
 
-  /** The last position of a run's branch, 0 if there is none. */
-  long lastPosition(long run, String branch) {
-    return lastPositions.getOrDefault(
-        new Branch(run, cooperativeRuns.contains(run) ? "" : branch), 0L);
-  }
-
-  /** The runs whose branches share one journal. */
-  Set<Long> cooperativeRuns() {
-    return cooperativeRuns;
-  }
-
-  /** The runs of edition 2 or a later one. */
-  Set<Long> edition2Runs() {
-    return edition2Runs;
-  }
-
-  /** The runs of edition 3 or a later one. */
-  Set<Long> edition3Runs() {
-    return edition3Runs;
+  /** The last position of a run's journal, 0 if there is none. */
+  long lastPosition(long run) {
+    return lastPositions.getOrDefault(run, 0L);
   }
 
   /** By run, where timers without a duration are stored. A history does not show durations. */
-  Map<Long, Set<EffectLedger.Place>> zeroTimers() {
+  Map<Long, Set<Long>> zeroTimers() {
     return zeroTimers;
-  }
-
-  boolean isNewestProgramCooperative() {
-    return cooperativeRuns.contains(newestProgram);
-  }
-
-  /** A node has written the record of a run. */
-  void runWritten(long run, byte[] info) {
-    try {
-      WorkflowProto.RunInfo parsed = WorkflowProto.RunInfo.parseFrom(info);
-      if (EditionFeature.MESSAGES_BEFORE_RESUMING.isIn(parsed.getEdition())) {
-        edition2Runs.add(run);
-      }
-      if (EditionFeature.LOSERS_STOP.isIn(parsed.getEdition())) {
-        edition3Runs.add(run);
-      }
-      if (parsed.getCooperative()) {
-        cooperativeRuns.add(run);
-      }
-      if (parsed.getType().equals(Program.TYPE) && parsed.getRestartOf() == 0) {
-        newestProgram = Math.max(newestProgram, run);
-      }
-    } catch (InvalidProtocolBufferException malformed) {
-      throw new IllegalStateException("the record of a run cannot be read", malformed);
-    }
   }
 
   /** Checks a written journal record, which holds one or more positions. The key names the last. */
@@ -148,18 +98,15 @@ final class JournalChecks {
       return;
     }
     WorkflowProto.JournalRecord journalRecord = parse(value);
-    authors.put(new Place(run, ByteString.copyFrom(key.path()), last), journalRecord.getBy());
+    authors.put(new Place(run, last), journalRecord.getBy());
     long first = last - journalRecord.getOutcomeCount() + 1;
     positions += last - first + 1;
     for (int i = 0; i < journalRecord.getOutcomeCount(); i++) {
       if (isZeroTimer(journalRecord.getOutcome(i))) {
-        zeroTimers
-            .computeIfAbsent(run, _ -> new HashSet<>())
-            .add(new EffectLedger.Place(key.label(), first + i));
+        zeroTimers.computeIfAbsent(run, _ -> new HashSet<>()).add(first + i);
       }
     }
-    long previous =
-        Objects.requireNonNullElse(lastPositions.put(new Branch(run, key.label()), last), 0L);
+    long previous = Objects.requireNonNullElse(lastPositions.put(run, last), 0L);
     if (previous != first - 1) {
       report.violated(
           Invariant.I9_JOURNAL,
@@ -201,7 +148,7 @@ final class JournalChecks {
         owners.inForce() ? owners.epoch(command.getCheckpoint().getRun().getRun()) : entry.term();
     WorkflowProto.Checkpoint outcomes = command.getCheckpoint();
     WorkflowProto.By by = outcomes.getBy();
-    Place place = new Place(outcomes.getRun().getRun(), outcomes.getBranch(), outcomes.getFirst());
+    Place place = new Place(outcomes.getRun().getRun(), outcomes.getFirst());
     if (command.hasCheckpoint() && !proposed.add(new Proposed(place, by))) {
       // The duplicate would be rejected, which needlessly rebuilds its thread.
       report.violated(
@@ -214,12 +161,7 @@ final class JournalChecks {
       // Not a checkpoint, or a rejected one.
       return;
     }
-    order.filled(
-        place.run(),
-        StateKey.label(place.branch().toByteArray()),
-        place.position(),
-        outcomes.getOutcomesCount(),
-        entry.index());
+    order.filled(place.run(), place.position(), outcomes.getOutcomesCount(), entry.index());
     String what =
         "position "
             + place.position()
@@ -236,27 +178,13 @@ final class JournalChecks {
           "outcomes to be accepted only from the run's owner at that log index, here " + expected,
           what);
     }
-    if (outcomes.getBase() != place.position() - 1 && !Objects.equals(by, authorBefore(place))) {
+    Place previous = new Place(place.run(), place.position() - 1);
+    if (outcomes.getBase() != previous.position() && !Objects.equals(by, authors.get(previous))) {
       report.violated(
           Invariant.I9_JOURNAL,
           node,
           "outcomes to be accepted only from threads that have seen all earlier outcomes",
           what + ", which had read up to " + outcomes.getBase());
     }
-  }
-
-  /**
-   * Returns the author of the preceding outcome, which is the fork for a branch's first position.
-   */
-  private WorkflowProto.@Nullable By authorBefore(Place place) {
-    if (place.position() > 1) {
-      return authors.get(new Place(place.run(), place.branch(), place.position() - 1));
-    }
-    int parentBytes = place.branch().size() - FORK_BYTES;
-    if (parentBytes < 0) {
-      return null;
-    }
-    int forkedAt = ByteBuffer.wrap(place.branch().toByteArray()).getInt(parentBytes);
-    return authors.get(new Place(place.run(), place.branch().substring(0, parentBytes), forkedAt));
   }
 }

@@ -138,18 +138,9 @@ final class JournalCursor {
   }
 
   /** Returns a reader at the start of a branch of {@code fork}. */
-  JournalCursor branch(HistoryEntry fork, int number) {
+  private JournalCursor branch(HistoryEntry fork, int number) {
     return new JournalCursor(
         journals, label + fork.position() + "." + number + ".", observedHash, latestMs);
-  }
-
-  /** Whether all branches share one journal, as they do with the cooperative scheduler. */
-  boolean isShared() {
-    return journals.isShared();
-  }
-
-  boolean isEdition3() {
-    return journals.isEdition3();
   }
 
   boolean isAtEnd() {
@@ -244,7 +235,7 @@ final class JournalCursor {
       String kind = next().kind();
       if (isReceived(next())) {
         HistoryEntry signal = takeSignal();
-        resumeAfterMessage();
+        resume();
         return signal;
       }
       if (awaited.contains(kind) && !kind.equals("signal")) {
@@ -256,21 +247,15 @@ final class JournalCursor {
       }
       handled();
     }
-    resumeAfterMessage();
+    resume();
     return null;
   }
 
-  /** Only edition 2 may handle further messages between an awaited one and the code after it. */
-  private void resumeAfterMessage() {
-    if (journals.isEdition2()) {
-      resume();
-    }
-  }
-
+  /** Replays the messages that are handled between an event and the code after it. */
   private void resume() {
     // A wait for an update records only its messages, which would be mistaken for overtaking ones.
     // The run cannot end here if such a wait is ahead.
-    if (!journals.isEdition2() || updateWaitsAhead == 0) {
+    if (updateWaitsAhead == 0) {
       var _ = handleOvertakingMessages();
     }
   }
@@ -289,13 +274,9 @@ final class JournalCursor {
   /** Replays a wait that defers cancellation. */
   HistoryEntry awaitUncancellable(String end) {
     while (!next().kind().equals(end)) {
-      if (!isShared() || !handleOvertakingMessages()) {
+      if (!handleOvertakingMessages()) {
         handled();
       }
-    }
-    if (!isShared()) {
-      commits();
-      nothingToHandle();
     }
     return takeEvent(end);
   }
@@ -380,7 +361,7 @@ final class JournalCursor {
       replayUpdate();
     }
     HistoryEntry following = journals.peek(label);
-    if (isShared() && following != null && following.kind().equals("branch-end")) {
+    if (following != null && following.kind().equals("branch-end")) {
       take("branch-end");
     }
   }
@@ -470,11 +451,11 @@ final class JournalCursor {
   }
 
   /**
-   * Replays the end of a saga's body. In edition 3, it throws {@link Cancelled} without an entry if
-   * the branch has already lost.
+   * Replays the end of a saga's body. It throws {@link Cancelled} without an entry if the branch
+   * has already lost.
    */
   void endSaga() {
-    if (journals.isEdition3() && lostAt <= length()) {
+    if (lostAt <= length()) {
       throw new Cancelled();
     }
   }

@@ -9,9 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journals of a run's branches, with a read cursor for each, and the facts collected while
- * {@link BranchReplay} replays them. {@link ProgramCheck} compares those facts with the Raft log
- * and the executed side effects.
+ * A run's journal, split by branch, with a read cursor for each, and the facts collected while
+ * {@link BranchReplay} replays it. {@link ProgramCheck} compares those facts with the Raft log and
+ * the executed side effects.
  */
 final class Journals {
   /** The entry kinds that end a run externally. */
@@ -19,12 +19,7 @@ final class Journals {
 
   private final Map<String, List<HistoryEntry>> entries = new HashMap<>();
 
-  /** Whether the run is cooperative, so that its branches share one sequence of positions. */
-  private final boolean shared;
-
-  private final boolean edition2;
-  private final boolean edition3;
-  private final Set<EffectLedger.Place> zeroTimers;
+  private final Set<Long> zeroTimers;
 
   private final Map<String, Integer> cursors = new HashMap<>();
   private final Map<EffectLedger.Place, Long> expectedInputs = new HashMap<>();
@@ -41,29 +36,21 @@ final class Journals {
    */
   record PassedOver(String branch, long position, long known, String requestId) {}
 
-  Journals(
-      List<HistoryEntry> all,
-      boolean shared,
-      boolean edition2,
-      boolean edition3,
-      Set<EffectLedger.Place> zeroTimers) {
+  Journals(List<HistoryEntry> all, Set<Long> zeroTimers) {
     this.zeroTimers = zeroTimers;
-    this.edition2 = edition2;
-    this.edition3 = edition3;
-    this.shared = shared;
     long count = 0;
     for (HistoryEntry entry : all) {
       count++;
       List<HistoryEntry> branch =
           entries.computeIfAbsent(entry.branch(), label -> new ArrayList<>());
       ProgramCheck.require(
-          entry.position() == (shared ? count : branch.size() + 1L),
+          entry.position() == count,
           "position "
               + entry.position()
               + " of branch \""
               + entry.branch()
               + "\" follows "
-              + branch.size());
+              + (count - 1));
       branch.add(entry);
     }
   }
@@ -88,33 +75,14 @@ final class Journals {
         .anyMatch(entry -> entry.position() == place.position() && STOPS.contains(entry.kind()));
   }
 
-  /** Whether the run has the message order of edition 2, which later editions keep. */
-  boolean isEdition2() {
-    return edition2;
-  }
-
-  /** Whether the run has edition 3 or a later one. */
-  boolean isEdition3() {
-    return edition3;
-  }
-
-  boolean isShared() {
-    return shared;
-  }
-
-  /** The branch under which a branch's entries are stored. */
-  String storedIn(String branch) {
-    return shared ? "" : branch;
-  }
-
   /**
-   * Maps the start of a branch in a shared journal to position 1, because its actual position
-   * depends on the other branches. Returns other positions unchanged.
+   * Maps the start of a branch to position 1, because its actual position depends on the other
+   * branches. Returns other positions unchanged.
    */
   EffectLedger.Place normalize(EffectLedger.Place place) {
     List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
     boolean first = journal.isEmpty() || place.position() <= journal.getFirst().position();
-    return shared && first ? new EffectLedger.Place(place.branch(), 1) : place;
+    return first ? new EffectLedger.Place(place.branch(), 1) : place;
   }
 
   /** Advances the branch's cursor by one entry. */
@@ -137,7 +105,7 @@ final class Journals {
 
   /** Whether a branch's next entry sets a timer without a duration. */
   boolean isAtZeroTimer(String branch) {
-    return zeroTimers.contains(new EffectLedger.Place(storedIn(branch), next(branch).position()));
+    return zeroTimers.contains(next(branch).position());
   }
 
   boolean atEnd(String branch) {
@@ -154,8 +122,7 @@ final class Journals {
 
   private EffectLedger.Place next(String branch) {
     HistoryEntry entry = peek(branch);
-    return new EffectLedger.Place(
-        branch, entry != null ? entry.position() : shared ? Long.MAX_VALUE : passed(branch) + 1);
+    return new EffectLedger.Place(branch, entry != null ? entry.position() : Long.MAX_VALUE);
   }
 
   /**

@@ -15,7 +15,7 @@ final class LogOrder {
 
   private record Request(String workflowId, String requestId) {}
 
-  private record Position(long run, String branch, long position) {}
+  private record Position(long run, long position) {}
 
   private final Map<String, TreeSet<Long>> starts = new HashMap<>();
   private final Map<Request, TreeSet<Long>> requests = new HashMap<>();
@@ -41,11 +41,11 @@ final class LogOrder {
     requests.computeIfAbsent(new Request(workflowId, requestId), any -> new TreeSet<>()).add(index);
   }
 
-  /** Records the log entry that wrote these positions of a branch. */
-  void filled(long run, String branch, long first, int count, long index) {
+  /** Records the log entry that wrote these positions of a run. */
+  void filled(long run, long first, int count, long index) {
     for (long position = first; position < first + count; position++) {
       // If the applier has dropped a run's last turn, a later entry writes those positions.
-      positions.merge(new Position(run, branch, position), index, Math::max);
+      positions.merge(new Position(run, position), index, Math::max);
     }
   }
 
@@ -57,7 +57,7 @@ final class LogOrder {
   }
 
   /** Returns the log index that wrote a position, or 0 if unknown. */
-  long position(long run, String branch, long position) {
-    return positions.getOrDefault(new Position(run, branch, position), 0L);
+  long position(long run, long position) {
+    return positions.getOrDefault(new Position(run, position), 0L);
   }
 }

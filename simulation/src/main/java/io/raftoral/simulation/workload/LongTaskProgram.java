@@ -48,23 +48,23 @@ final class LongTaskProgram {
 
   private LongTaskProgram() {}
 
-  static Long run(WorkflowContext context, String program, StepOptions options) {
+  static Long run(WorkflowContext context, String program) {
     Kind kind = Kind.valueOf(program.substring(PREFIX.length()));
     if (kind == Kind.LIMITED) {
       var _ =
           context.all(
-              List.<Callable<Long>>of(
-                  () -> call(context, kind, options), () -> keepQueueBusy(context, options)));
+              List.<Callable<Long>>of(() -> call(context, kind), () -> keepQueueBusy(context)));
       return 0L;
     }
-    return call(context, kind, options);
+    return call(context, kind);
   }
 
-  private static Long keepQueueBusy(WorkflowContext context, StepOptions options) {
+  private static Long keepQueueBusy(WorkflowContext context) {
     for (int i = 0; i < 30; i++) {
       var _ =
-          options
-              .shortest(context.sideEffect("use-permit", Long.class, _ -> 0L))
+          context
+              .sideEffect("use-permit", Long.class, _ -> 0L)
+              .withTimeout(Program.LONG_TIMEOUT)
               .withLimit(QUEUE)
               .call();
       context.sleep(Duration.ofMillis(50));
@@ -72,7 +72,7 @@ final class LongTaskProgram {
     return 0L;
   }
 
-  private static Long call(WorkflowContext context, Kind kind, StepOptions options) {
+  private static Long call(WorkflowContext context, Kind kind) {
     Effect<String> task = context.task(kind.type(), new Input(context.workflowId()));
     task =
         switch (kind) {
@@ -89,7 +89,11 @@ final class LongTaskProgram {
     } catch (WorkflowCancelledException cancelled) {
       var _ =
           context.shielded(
-              () -> options.shortest(context.sideEffect(COMPENSATION, Long.class, _ -> 0L)).call());
+              () ->
+                  context
+                      .sideEffect(COMPENSATION, Long.class, _ -> 0L)
+                      .withTimeout(Program.LONG_TIMEOUT)
+                      .call());
       throw cancelled;
     } catch (OutcomeUnknownException unknown) {
       if (kind != Kind.ONCE && kind != Kind.DECLINED) {

@@ -55,23 +55,18 @@ final class OperatedWorkflow {
   private OperatedWorkflow() {}
 
   /** Returns the type. A replica takes a wrong first step if {@code diverges} accepts its ID. */
-  static WorkflowType<String, String> type(
-      StepOptions options, EffectBody<String> body, Predicate<String> diverges) {
+  static WorkflowType<String, String> type(EffectBody<String> body, Predicate<String> diverges) {
     return WorkflowType.of(
             TYPE,
             1,
             String.class,
             String.class,
-            (context, input) -> run(context, input, options, body, diverges))
+            (context, input) -> run(context, input, body, diverges))
         .withSearchable(STEP);
   }
 
   private static String run(
-      WorkflowContext context,
-      String input,
-      StepOptions options,
-      EffectBody<String> body,
-      Predicate<String> diverges) {
+      WorkflowContext context, String input, EffectBody<String> body, Predicate<String> diverges) {
     context.onUpdate(UPDATE, String.class, String.class, (String value) -> value);
     if (diverges.test(context.workflowId())) {
       context.sleep(Duration.ofMillis(1));
@@ -87,35 +82,39 @@ final class OperatedWorkflow {
       step.set(next);
       if (next.equals(UNRELIABLE)) {
         call(
-            options
-                .shortest(context.sideEffect(next, String.class, body))
+            context
+                .sideEffect(next, String.class, body)
+                .withTimeout(Program.LONG_TIMEOUT)
                 .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(150)))
                 .thenWait());
         continue;
       }
       switch (Action.valueOf(next)) {
         case WAIT -> {}
-        case EFFECT -> call(options.shortest(context.sideEffect(next, String.class, body)));
+        case EFFECT ->
+            call(context.sideEffect(next, String.class, body).withTimeout(Program.LONG_TIMEOUT));
         case EFFECT_ONCE ->
             call(
-                options
-                    .shortest(context.sideEffect(next, String.class, body))
+                context
+                    .sideEffect(next, String.class, body)
+                    .withTimeout(Program.LONG_TIMEOUT)
                     .withDelivery(Delivery.AT_MOST_ONCE));
         case LIMITED_EFFECT -> {
           // Tells canContinue that the run may be waiting for a permit.
           var _ = context.now();
           call(
-              options
-                  .shortest(context.sideEffect(next, String.class, body))
+              context
+                  .sideEffect(next, String.class, body)
+                  .withTimeout(Program.LONG_TIMEOUT)
                   .withLimit(QueueEntry.in(EFFECT_QUEUE)));
         }
         case SHORT_SLEEP -> context.sleep(Duration.ofMillis(150));
         case LONG_SLEEP -> context.sleep(Duration.ofMillis(900));
         case START_CHILD -> {
-          var _ = startChild(context, options, body);
+          var _ = startChild(context, body);
         }
         case AWAIT_CHILD -> {
-          var _ = startChild(context, options, body).result();
+          var _ = startChild(context, body).result();
         }
         case CONTINUE -> {
           return context.continueAsNew(Action.WAIT.name());
@@ -136,15 +135,14 @@ final class OperatedWorkflow {
   }
 
   private static ChildWorkflow<String> startChild(
-      WorkflowContext context, StepOptions options, EffectBody<String> body) {
+      WorkflowContext context, EffectBody<String> body) {
     int choice = context.randomUuid().hashCode() >>> 1;
     String id = "child" + choice;
     String input = (choice % 2 == 0 ? Action.WAIT : Action.COMPLETE).name();
     ParentClosePolicy onClose = List.of(ParentClosePolicy.values()).get(choice % 3);
     return choice % 5 == 0
-        ? context.startChild(
-            type(options, body, _ -> false), id, input, onClose, QueueEntry.in(RUN_QUEUE))
-        : context.startChild(type(options, body, _ -> false), id, input, onClose);
+        ? context.startChild(type(body, _ -> false), id, input, onClose, QueueEntry.in(RUN_QUEUE))
+        : context.startChild(type(body, _ -> false), id, input, onClose);
   }
 
   /** Whether a run of this workflow has no reason to wait, so that its journal must grow. */

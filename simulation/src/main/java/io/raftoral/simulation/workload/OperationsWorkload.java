@@ -23,7 +23,6 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.request.EngineRequests;
@@ -74,7 +73,6 @@ public final class OperationsWorkload implements EngineWorkload {
   private double divergenceChance;
   private final boolean everyNode;
   private final long retentionMs;
-  private final int edition;
   private double thinkNanos;
   private final Set<String> atMostOnceKeys = new HashSet<>();
   private long processes;
@@ -129,7 +127,6 @@ public final class OperationsWorkload implements EngineWorkload {
     everyNode =
         workload.owners() == null ? randomEveryNode : workload.owners() == OwnerPolicy.EVERY_NODE;
     retentionMs = workload.retentionMs();
-    edition = workload.edition();
     thinkNanos = random.pick(60, 100, 200) * 1e6;
     pauses =
         plan.profile() == SimPlan.Profile.REPAIRS
@@ -223,7 +220,7 @@ public final class OperationsWorkload implements EngineWorkload {
         process.backup = null;
       }
     } else if (random.chance(backupChance) && engine.status().appliedIndex() > 0) {
-      process.backup = new BackupCheck(node, engine, cluster, reference, marks, values, edition);
+      process.backup = new BackupCheck(node, engine, cluster, reference, marks, values);
     }
   }
 
@@ -457,10 +454,8 @@ public final class OperationsWorkload implements EngineWorkload {
     DivergenceFaults divergences =
         new DivergenceFaults(node, cluster, reference, () -> random.chance(divergenceChance));
     running.put(node, new NodeProcess(runtime, divergences));
-    StepOptions options = new StepOptions(edition);
     WorkflowType<?, ?> type =
         OperatedWorkflow.type(
-            options,
             effect -> {
               boolean once = effect.effect().equals(OperatedWorkflow.Action.EFFECT_ONCE.name());
               if (pauses != null) {
@@ -477,13 +472,11 @@ public final class OperationsWorkload implements EngineWorkload {
                     "it runs again: " + effect);
               }
               long ms = random.between(0, random.pick(10L, OperatedWorkflow.MAX_EFFECT_MS));
-              reference
-                  .finishing()
-                  .perform(effect, options, () -> runtime.sleep(ms * NANOS_PER_MS));
+              reference.finishing().perform(effect, () -> runtime.sleep(ms * NANOS_PER_MS));
               return values.pad(effect.idempotencyKey());
             },
             divergences::shouldDiverge);
-    return reference.editions().register(List.of(type.withOldRules(OldRules.ofEdition(edition))));
+    return List.of(type);
   }
 
   @Override

@@ -78,6 +78,9 @@ final class Program {
   static final Duration TIMEOUT = Duration.ofMillis(60);
   static final Duration TOTAL_TIMEOUT = Duration.ofMillis(150);
 
+  /** The time limit of effects that are not meant to time out. */
+  static final Duration LONG_TIMEOUT = Duration.ofHours(1);
+
   /** The heartbeat timeout of effects that report progress. */
   static final Duration SILENCE = Duration.ofMillis(120);
 
@@ -116,9 +119,6 @@ final class Program {
     Verified<Long> verify(EffectContext effect) throws Exception;
 
     long fresh();
-
-    /** Returns the options of this process's code. */
-    StepOptions options();
   }
 
   /** Thrown by the {@code !} operation, and for rejected updates. */

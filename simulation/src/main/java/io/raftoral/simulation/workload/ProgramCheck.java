@@ -50,7 +50,7 @@ final class ProgramCheck {
    * The journal prefix that a restarted run has copied.
    *
    * @param run the source run, or 0
-   * @param position the last copied position of the main branch
+   * @param position the last copied position
    */
   record Origin(long run, long position) {
     static final Origin NONE = new Origin(0, 0);
@@ -59,13 +59,9 @@ final class ProgramCheck {
       return run != 0;
     }
 
-    /**
-     * Whether a position was copied, either in the main branch or in a branch that the prefix
-     * forks.
-     */
-    boolean has(String branch, long at) {
-      long main = branch.isEmpty() ? at : Long.parseLong(branch.substring(0, branch.indexOf('.')));
-      return exists() && main <= position;
+    /** Whether a position was copied. */
+    boolean has(long at) {
+      return exists() && at <= position;
     }
   }
 
@@ -80,13 +76,7 @@ final class ProgramCheck {
     this.program = program;
     this.inputs = inputs;
     long number = run.summary().run();
-    this.journals =
-        new Journals(
-            run.journal(),
-            seen.cooperativeRuns().contains(number),
-            seen.edition2Runs().contains(number),
-            seen.edition3Runs().contains(number),
-            seen.zeroTimers().getOrDefault(number, Set.of()));
+    this.journals = new Journals(run.journal(), seen.zeroTimers().getOrDefault(number, Set.of()));
   }
 
   /**
@@ -127,12 +117,6 @@ final class ProgramCheck {
     RunStatus status = run.summary().status();
     String kind;
     try {
-      // A cooperative run that starts with pending messages records when it handles them.
-      HistoryEntry first = journals.peek("");
-      if (main.isShared() && first != null && first.name().equals("handle messages first")) {
-        require(!journals.isEdition2(), "edition 2 handles messages before its first step");
-        main.take("compute");
-      }
       kind = end(main);
     } catch (JournalCursor.Stopped stopped) {
       // The run may have been stopped after the program ended, but before its end was committed.
@@ -216,7 +200,7 @@ final class ProgramCheck {
     LogOrder order = inputs.sent().order();
     String workflowId = inputs.sent().workflowId();
     String requestId = WorkflowRequests.signalId(signal);
-    long begun = order.begun(workflowId, order.position(run.summary().run(), "", 1));
+    long begun = order.begun(workflowId, order.position(run.summary().run(), 1));
     return order.request(workflowId, requestId, 0) < begun
         && order.request(workflowId, requestId, begun) == LogOrder.NEVER;
   }
@@ -232,7 +216,7 @@ final class ProgramCheck {
       return;
     }
     LogOrder order = sent.order();
-    long begun = order.begun(sent.workflowId(), order.position(runNumber, "", 1));
+    long begun = order.begun(sent.workflowId(), order.position(runNumber, 1));
     if (begun == 0) {
       return;
     }
@@ -243,8 +227,7 @@ final class ProgramCheck {
       if (signal && !inOrder || end && inputs.stopped()) {
         continue;
       }
-      long known =
-          order.position(runNumber, journals.storedIn(assumption.branch()), assumption.known());
+      long known = order.position(runNumber, assumption.known());
       long acceptedIndex = order.request(sent.workflowId(), assumption.requestId(), begun);
       require(
           known == 0 || acceptedIndex >= known,
@@ -264,7 +247,7 @@ final class ProgramCheck {
             : LogOrder.NEVER;
     for (HistoryEntry entry : run.journal()) {
       require(
-          order.position(runNumber, journals.storedIn(entry.branch()), entry.position()) <= stopped,
+          order.position(runNumber, entry.position()) <= stopped,
           "position "
               + entry.branch()
               + entry.position()
@@ -296,9 +279,7 @@ final class ProgramCheck {
       // nodes.
       EffectLedger.Place outcomePosition = journals.done(place);
       require(
-          !inputs
-              .origin()
-              .has(journals.storedIn(outcomePosition.branch()), outcomePosition.position()),
+          !inputs.origin().has(outcomePosition.position()),
           "an effect that a restart had copied ran again: " + call);
       require(
           call.known() < outcomePosition.position() || journals.isStopAt(outcomePosition),
@@ -308,7 +289,7 @@ final class ProgramCheck {
       boolean known = entry.kind().equals("effect") && !entry.value().equals(Program.UNKNOWN);
       EffectLedger.Place begun =
           journals.begun(new EffectLedger.Place(entry.branch(), entry.position()));
-      boolean copied = inputs.origin().has(journals.storedIn(entry.branch()), entry.position());
+      boolean copied = inputs.origin().has(entry.position());
       boolean happened = copied || executedEffects.containsKey(begun);
       require(
           !known || happened || mayHaveStoppedEarly(entry),

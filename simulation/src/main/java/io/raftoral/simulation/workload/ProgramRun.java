@@ -63,7 +63,7 @@ final class ProgramRun {
     }
     outside.begins(context.workflowId(), context.headers());
     if (program.startsWith(TaskProgram.PREFIX)) {
-      return TaskProgram.run(context, program, outside.options());
+      return TaskProgram.run(context, program);
     }
     if (program.startsWith(FamilyWorkload.PROGRAM)) {
       return FamilyWorkload.run(context, Program.type(version, outside), program);
@@ -118,7 +118,7 @@ final class ProgramRun {
         case 'M' -> map.put("" + i, seen);
         case 'g' -> see(context.random().nextLong());
         case 'j' -> {
-          // In a shared journal, the reference knows the length only after an entry of this branch.
+          // The reference knows the length only after an entry of this branch.
           context.now();
           see(context.journalLength());
         }
@@ -154,11 +154,10 @@ final class ProgramRun {
                     limited("once", true)
                         .withDelivery(Delivery.AT_MOST_ONCE)
                         .withRetry(Program.RETRY_NOT_EXECUTED)));
-        // Edition 3 also verifies the exceptions of a body.
         case 'V' ->
             see(
                 outcome(
-                    limited("once", outside.options().hasSafeDefaults())
+                    limited("once", true)
                         .withDelivery(Delivery.AT_MOST_ONCE)
                         .withRetry(Program.RETRY_NOT_EXECUTED)
                         .withVerify(outside::verify)));
@@ -275,12 +274,14 @@ final class ProgramRun {
     }
   }
 
-  /** Returns an effect that needs no time limit, unless the edition requires one. */
+  /** Returns an effect that never times out. A cancellation interrupts every third one. */
   private Effect<Long> limited(String name, boolean mayFail) {
-    Effect<Long> effect = effect(name, mayFail);
-    return step % 3 == 0
-        ? outside.options().interruptible(effect)
-        : outside.options().shortest(effect);
+    Effect<Long> effect = effect(name, mayFail).withTimeout(Program.LONG_TIMEOUT);
+    return switch (step % 3) {
+      case 0 -> effect.withFinishOnCancel(false);
+      case 1 -> effect.withFinishOnCancel();
+      default -> effect;
+    };
   }
 
   private Effect<Long> effect(String name, boolean mayFail) {

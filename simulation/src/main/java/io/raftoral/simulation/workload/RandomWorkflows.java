@@ -23,16 +23,13 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import java.net.ConnectException;
 import java.util.ArrayList;
@@ -135,9 +132,6 @@ public final class RandomWorkflows implements EngineWorkload {
   /** Whether this is the {@code queues} profile. */
   private final boolean isQueuesProfile;
 
-  /** Whether the plan asks for an edition, owners or queues, which older formats lack. */
-  private final boolean needsNewestFormat;
-
   private final KeyRules keys;
   private final NodeCapabilities capabilities;
   private final MemoryPressure memory;
@@ -179,18 +173,11 @@ public final class RandomWorkflows implements EngineWorkload {
       SimPlan plan) {
     Profile profile = plan.profile();
     OwnerPolicy fixedOwnerPolicy = plan.workload().owners();
-    int edition = plan.workload().edition();
     this.isOwnersProfile = profile == Profile.OWNERS;
     this.isQueuesProfile = profile == Profile.QUEUES;
-    this.keys = new KeyRules(cluster, marks, reference.editions());
+    this.keys = new KeyRules(cluster);
     this.deployments =
-        profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster, keys, edition) : null;
-    this.needsNewestFormat =
-        edition > 1
-            || deployments != null
-            || isOwnersProfile
-            || isQueuesProfile
-            || fixedOwnerPolicy == OwnerPolicy.EVERY_NODE;
+        profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster, keys) : null;
     this.world = world;
     this.cluster = cluster;
     this.reference = reference;
@@ -219,7 +206,7 @@ public final class RandomWorkflows implements EngineWorkload {
         !isQueuesProfile && plan.workload().queued() >= cluster.maxProposals() ? 100 : 0;
     this.retentionMs = plan.workload().retentionMs();
     this.finishedRuns = new FinishedRunLedger(cluster::violated, retentionMs);
-    this.upgrade = new RollingUpgrade(world, cluster, marks, edition);
+    this.upgrade = new RollingUpgrade(world, cluster, marks);
     this.scheduleModel = new ScheduleModel(cluster::violated, marks);
     this.shared =
         new WorkloadContext(
@@ -256,12 +243,8 @@ public final class RandomWorkflows implements EngineWorkload {
 
   /** Plans the starts of workflows and schedules within {@code withinMs}. */
   private void start(int count, int scheduleCount, long withinMs) {
-    // In some clusters a member of an older release never comes up, and the format of their state
-    // is never raised.
-    if (needsNewestFormat || upgrade.isPlanned() || world.random("format").chance(0.8)) {
-      for (int node = 1; node <= cluster.nodes(); node++) {
-        upgrade.announce(node);
-      }
+    for (int node = 1; node <= cluster.nodes(); node++) {
+      upgrade.announce(node);
     }
     if (count > 0
         && !isOwnersProfile
@@ -507,7 +490,7 @@ public final class RandomWorkflows implements EngineWorkload {
               if (tasks != null) {
                 tasks.audit(node, engine);
               }
-              List<StateKey> leftovers = leftoverKeys(node, engine);
+              List<StateKey> leftovers = leftoverKeys(node);
               if (!leftovers.isEmpty()) {
                 cluster.violated(
                     Invariant.I5_SAME_STATE,
@@ -521,11 +504,9 @@ public final class RandomWorkflows implements EngineWorkload {
   }
 
   /** Returns the keys that a node has left behind for deleted schedules and runs. */
-  private List<StateKey> leftoverKeys(int node, WorkflowEngine engine) {
-    boolean timers = !FormatFeature.UNINDEXED_TIMERS.isIn(engine.views().format());
+  private List<StateKey> leftoverKeys(int node) {
     return cluster.keysOfWork(node).stream()
-        .filter(
-            key -> key.isOfSchedule() || finishedRuns.hasRetention() && !(timers && key.isTimer()))
+        .filter(key -> key.isOfSchedule() || finishedRuns.hasRetention())
         .toList();
   }
 
@@ -594,33 +575,15 @@ public final class RandomWorkflows implements EngineWorkload {
 
   @Override
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
-    // Most clusters agree on one scheduler. In the others it changes as processes restart.
-    double cooperative = world.random("scheduling").pick(0.0, 0.75, 1.0, 1.0);
-    Scheduling scheduling =
-        world.random("scheduling." + generations).chance(cooperative)
-            ? Scheduling.COOPERATIVE
-            : Scheduling.THREADS;
-    List<WorkflowType<?, ?>> types = new ArrayList<>();
-    int edition = upgrade.edition(node);
-    for (WorkflowType<?, ?> type : programTypes(node, runtime, edition)) {
-      if (type.name().equals(Program.TYPE)) {
-        types.add(
-            edition > 1
-                ? type.withOldRules(OldRules.ofEdition(edition))
-                : type.withOldRules(
-                    scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
-      } else {
-        types.add(type);
-      }
-    }
+    List<WorkflowType<?, ?>> types = new ArrayList<>(programTypes(node, runtime));
     if (deployments == null) {
-      types.addAll(sharedState.types(node, runtime, edition));
+      types.addAll(sharedState.types(node, runtime));
     }
-    return reference.editions().register(types);
+    return types;
   }
 
-  private List<WorkflowType<?, ?>> programTypes(int node, SimRuntime runtime, int edition) {
-    Outside outside = new Outside(node, runtime, new StepOptions(edition));
+  private List<WorkflowType<?, ?>> programTypes(int node, SimRuntime runtime) {
+    Outside outside = new Outside(node, runtime);
     WorkflowType<?, ?> old = Program.type(1, outside);
     if (deployments != null) {
       List<WorkflowType<?, ?>> types = new ArrayList<>(deployments.types(node, runtime));
@@ -815,7 +778,6 @@ public final class RandomWorkflows implements EngineWorkload {
     }
     if (value != null && key.isRunInfo()) {
       owners.begins(key.run(), value);
-      journals.runWritten(key.run(), value);
     }
     if (execution != null) {
       return;
@@ -837,17 +799,10 @@ public final class RandomWorkflows implements EngineWorkload {
   private final class Outside implements Program.Outside {
     private final int node;
     private final SimRuntime runtime;
-    private final StepOptions options;
 
-    private Outside(int node, SimRuntime runtime, StepOptions options) {
+    private Outside(int node, SimRuntime runtime) {
       this.node = node;
       this.runtime = runtime;
-      this.options = options;
-    }
-
-    @Override
-    public StepOptions options() {
-      return options;
     }
 
     @Override
@@ -871,14 +826,14 @@ public final class RandomWorkflows implements EngineWorkload {
             "" + effect);
       }
       EffectLedger.Call call = ledger.begin(effect, node, once, inputHash);
-      keys.check(effect, node, once, options);
+      keys.check(effect, node, once);
       if (queueObserver != null && QueuedWork.isQueued(effect.workflowId())) {
         queueObserver.effectBegins(node, ledger.limitedOn(node));
       }
       cluster.traceWorkflow(
           node, "effect " + effect.effect() + " of " + effect.attemptKey() + " begins");
       try {
-        reference.finishing().perform(effect, options, () -> work(effect));
+        reference.finishing().perform(effect, () -> work(effect));
       } catch (InterruptedException interrupted) {
         if (isTimedOut(effect, world.nowNanos() - call.beganNanos())) {
           ledger.timedOut(call);
@@ -949,10 +904,7 @@ public final class RandomWorkflows implements EngineWorkload {
       }
     }
 
-    /**
-     * Checks that a workflow has its root ancestor's headers, or none if that started in the first
-     * format.
-     */
+    /** Checks that a workflow has no other headers than its root ancestor's. */
     private void check(String workflowId, Map<String, String> headers) {
       Map<String, String> expectedHeaders =
           Map.of(Program.HEADER, workflowId.replaceFirst("/.*", ""));
@@ -973,7 +925,7 @@ public final class RandomWorkflows implements EngineWorkload {
     @Override
     public Verified<Long> verify(EffectContext effect) throws Exception {
       long nanos = random.exponential(SHORT_EFFECT_NANOS);
-      reference.finishing().perform(effect, options, () -> runtime.sleep(nanos));
+      reference.finishing().perform(effect, () -> runtime.sleep(nanos));
       if (random.chance(FAIL_CHANCE)) {
         throw new ConnectException("refused");
       }

@@ -78,7 +78,6 @@ public final class ReferenceState implements ReferenceModel {
   private final WorkflowCluster cluster;
   private final SimRandom random;
   private final RunRules runs;
-  private final EditionRules editions;
   private final FinishingAttempts finishing;
   private final ScheduleRules schedules;
   private final QueueRules queues;
@@ -106,9 +105,8 @@ public final class ReferenceState implements ReferenceModel {
   public ReferenceState(World world, WorkflowCluster cluster, Marks marks, ConfState members) {
     this.cluster = cluster;
     random = world.random("reference state");
-    editions = new EditionRules(this::require, marks);
     finishing = new FinishingAttempts(cluster::nowMs);
-    runs = new RunRules(this::require, marks, editions);
+    runs = new RunRules(this::require, marks);
     schedules = new ScheduleRules(this::require, marks, runs);
     queues = new QueueRules(this::require, marks, runs);
     current.applier.bootstrap(members);
@@ -145,10 +143,6 @@ public final class ReferenceState implements ReferenceModel {
 
   long digestAt(long index) {
     return digests.get((int) index - 1);
-  }
-
-  EditionRules editions() {
-    return editions;
   }
 
   FinishingAttempts finishing() {

@@ -21,36 +21,25 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks each node's release and announces it to the cluster. In an upgrade plan, all nodes start
- * with an older release and are restarted with the current one. While an old node runs, the log and
- * state must contain nothing that it would misread (decision 0023). Once all have announced the
+ * with the older release and are restarted with the current one. While an old node runs, the log
+ * and state must contain nothing that it would misread (decision 0023). Once all have announced the
  * newest format, the group must adopt it automatically.
  */
 final class RollingUpgrade {
-  /**
-   * A release that nodes are upgraded from.
-   *
-   * @param format the newest state format that it supports
-   * @param commands the newest version of commands that it understands; it stops at newer ones
-   */
-  private record Release(String name, int format, int commands) {}
+  /** The release that nodes are upgraded from. */
+  private static final String OLDER_RELEASE = "0.10.0";
 
-  private static final List<Release> OLDER =
-      List.of(
-          new Release("0.1.0", Format.FIRST, 2),
-          new Release("0.2.0", Format.SECOND, 3),
-          new Release("0.3.0", Format.THIRD, 4),
-          new Release("0.4.0", Format.FOURTH, 5),
-          new Release("0.5.0", Format.FIFTH, 6),
-          new Release("0.6.0", Format.SIXTH, 7),
-          new Release("0.7.0", Format.SEVENTH, 8),
-          new Release("0.8.0", Format.EIGHTH, 9),
-          new Release("0.9.0", Format.NINTH, 10));
+  /** The newest state format that the older release supports. */
+  static final int OLDER_FORMAT = Format.TENTH;
+
+  /** The newest version of commands that the older release understands. It stops at newer ones. */
+  private static final int OLDER_COMMANDS = 11;
 
   private static final double RETRY_NANOS = 100_000_000;
   private static final double CHECK_NANOS = 1_000_000_000;
@@ -62,9 +51,6 @@ final class RollingUpgrade {
   private final WorkflowCluster cluster;
   private final Marks marks;
   private final Map<Integer, Long> upgradedNanos = new HashMap<>();
-
-  /** The initial release of an upgrade plan. */
-  private final Release olderRelease;
 
   /** The nodes whose current process runs the older release. */
   private final Set<Integer> nodesOnOlderRelease = new HashSet<>();
@@ -89,20 +75,13 @@ final class RollingUpgrade {
   /** The nodes whose announcement was current at the last poll. */
   private final Set<Integer> upToDateNodes = new TreeSet<>();
 
-  private final int edition;
-
   private int requests;
 
-  RollingUpgrade(World world, WorkflowCluster cluster, Marks marks, int edition) {
-    this.edition = edition;
+  RollingUpgrade(World world, WorkflowCluster cluster, Marks marks) {
     this.world = world;
     this.cluster = cluster;
     this.marks = marks;
     this.random = world.random("announcements");
-    SimRandom releases = world.random("older release");
-    Release drawn = OLDER.get((int) releases.between(0, OLDER.size() - 1));
-    // Most older releases cannot leave open runs of a later edition.
-    this.olderRelease = edition > 1 && releases.chance(0.5) ? OLDER.getLast() : drawn;
   }
 
   /** Schedules each node's restart with the next release, at a random time. */
@@ -146,17 +125,7 @@ final class RollingUpgrade {
     } else {
       nodesOnOlderRelease.remove(node);
     }
-    return runsOlderRelease ? olderRelease.format() : Format.NEWEST;
-  }
-
-  /**
-   * Returns the edition that a node's new process declares. If the older release lacks the plan's,
-   * the code migrates with the upgrade, unless a member has never been up.
-   */
-  int edition(int node) {
-    return !isPlanned() || hasNewCode(node)
-        ? edition
-        : Math.min(edition, EditionRules.newestIn(olderRelease.format()));
+    return runsOlderRelease ? OLDER_FORMAT : Format.NEWEST;
   }
 
   /** A node is about to apply these entries. */
@@ -190,28 +159,27 @@ final class RollingUpgrade {
           node,
           "a stored record",
           applyingIndexes.getOrDefault(node, 0L),
-          format -> FormatFields.tooEarly(format, key, value));
+          () -> FormatFields.unknownField(key, value));
     }
   }
 
   private void checkFieldAllowed(
-      int node, String what, long index, IntFunction<@Nullable String> tooEarly) {
+      int node, String what, long index, Supplier<@Nullable String> unknownField) {
     int format = format(index);
-    String field = tooEarly.apply(format);
+    String field = format > OLDER_FORMAT ? null : unknownField.get();
     if (field != null) {
       cluster.violated(
           Invariant.NO_CRASH,
           node,
-          "nothing in format " + format + " that its release does not know",
+          "nothing in format " + format + " that release " + OLDER_RELEASE + " does not know",
           what + " with " + field + " at index " + index);
     }
   }
 
   /** A command was applied for the first time. */
   void read(int node, Committed entry, WorkflowProto.Command command) {
-    checkFieldAllowed(
-        node, "a command", entry.index(), format -> FormatFields.tooEarly(format, command));
-    if (command.getVersion() > olderRelease.commands()) {
+    checkFieldAllowed(node, "a command", entry.index(), () -> FormatFields.unknownField(command));
+    if (command.getVersion() > OLDER_COMMANDS) {
       firstNewCommandIndex = Math.min(firstNewCommandIndex, entry.index());
     }
     if (command.hasRaise()) {
@@ -222,12 +190,12 @@ final class RollingUpgrade {
   /** A node has applied the log up to {@code index}. */
   void applied(int node, long index, WorkflowEngine engine) {
     if (nodesOnOlderRelease.contains(node)
-        && (index >= firstNewCommandIndex || engine.views().format() > olderRelease.format())) {
+        && (index >= firstNewCommandIndex || engine.views().format() > OLDER_FORMAT)) {
       cluster.violated(
           Invariant.NO_CRASH,
           node,
           "nothing in log and state that release "
-              + olderRelease.name()
+              + OLDER_RELEASE
               + " does not understand, which node "
               + node
               + " runs",
@@ -283,8 +251,8 @@ final class RollingUpgrade {
     if (engine.views().nodes().contains(announcement)) {
       announcedNodes.add(node);
       upToDateNodes.add(node);
-      if (edition > 1 && IntStream.rangeClosed(1, cluster.nodes()).anyMatch(cluster::isRetired)) {
-        // As a production node does. The edition would otherwise wait for a member that was lost
+      if (IntStream.rangeClosed(1, cluster.nodes()).anyMatch(cluster::isRetired)) {
+        // As a production node does. Starts would otherwise wait for a member that was lost
         // before it announced its format.
         var _ = engine.raiseFormatIfNew();
       }

@@ -8,6 +8,7 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunStatistics;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -19,7 +20,6 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -84,7 +84,6 @@ final class RunRules {
 
   private final ReferenceState.Rule rule;
   private final Marks marks;
-  private final EditionRules editions;
   private final Map<Long, Run> stored = new TreeMap<>();
   private final Map<Long, Run> open = new TreeMap<>();
   private final Map<String, Run> newest = new HashMap<>();
@@ -105,8 +104,7 @@ final class RunRules {
   private Consumer<Request.ChangeExporter> exporterListener = _ -> {};
   private Consumer<Run> deletionListener = _ -> {};
 
-  RunRules(ReferenceState.Rule rule, Marks marks, EditionRules editions) {
-    this.editions = editions;
+  RunRules(ReferenceState.Rule rule, Marks marks) {
     this.rule = rule;
     this.marks = marks;
   }
@@ -444,7 +442,12 @@ final class RunRules {
 
   private void onCreated(Step step, Run run, @Nullable Run before) {
     countActivity(step, 1, 0, 0, 0);
-    editions.checkNewRun(step, run.info);
+    rule.require(
+        run.info.rules().edition() == RecordedRule.CURRENT_EDITION
+            && run.info.cooperative()
+            && run.info.format() >= RollingUpgrade.OLDER_FORMAT,
+        "a new run not to get the rules of an older release",
+        run.info);
     RunInfo.Origin origin = run.info.origin();
     run.changedMs = step.meta().clockMs();
     rule.require(
@@ -494,8 +497,7 @@ final class RunRules {
       }
       return;
     }
-    run.chainStart =
-        !FormatFeature.RUN_CHAINS.isIn(step.meta().format()) ? run.chainStart : before.chainStart;
+    run.chainStart = before.chainStart;
     List<String> pending = new ArrayList<>(before.inbox);
     for (Outcome.InboxEntry entry : step.state().inbox(before.info)) {
       if (CompletionToken.isResponse(entry.name()) && !run.inbox.contains(entry.requestId())) {

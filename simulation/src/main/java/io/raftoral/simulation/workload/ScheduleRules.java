@@ -7,7 +7,6 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.store.DueIndex;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import java.time.Instant;
 import java.util.Collection;
@@ -170,8 +169,7 @@ final class ScheduleRules {
       handled = exists || before.queue() != null;
     } else {
       RunRules.Run other = Objects.requireNonNull(runs.newest(old.lastWorkflowId()));
-      boolean startedEarly =
-          exists && !started && FormatFeature.EXACT_BACKFILLS.isIn(step.meta().format());
+      boolean startedEarly = exists && !started;
       handled =
           switch (before.overlap()) {
             case SKIP -> !started && now.skipped() == old.skipped() + 1;

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /**
- * A random cooperative workflow whose branches and waiting handlers share plain fields. Only one
- * branch runs at a time, for one <i>turn</i>. Every turn is folded into one hash, which selects the
- * next steps and is assigned to a replicated variable. A replica that schedules a single turn
- * differently therefore diverges. The program also checks that no code runs where it must not.
+ * A random workflow whose branches and waiting handlers share plain fields. Only one branch runs at
+ * a time, for one <i>turn</i>. Every turn is folded into one hash, which selects the next steps and
+ * is assigned to a replicated variable. A replica that schedules a single turn differently
+ * therefore diverges. The program also checks that no code runs where it must not.
  */
 final class SharedStateProgram {
   static final String SIGNAL = "poke";
@@ -26,7 +26,6 @@ final class SharedStateProgram {
 
   private final WorkflowContext context;
   private final Environment environment;
-  private final StepOptions options;
   private final ReplicatedVar<Long> published;
   private long hash;
 
@@ -44,9 +43,7 @@ final class SharedStateProgram {
     void violated(String expected);
   }
 
-  SharedStateProgram(
-      WorkflowContext context, Environment environment, StepOptions options, long seed) {
-    this.options = options;
+  SharedStateProgram(WorkflowContext context, Environment environment, long seed) {
     this.context = context;
     this.environment = environment;
     published = context.replicated("hash", Long.class, 0L);
@@ -171,9 +168,9 @@ final class SharedStateProgram {
     boolean once = draw(handler, 3) == 0;
     long identity = hash;
     Effect<Long> effect =
-        options.shortest(
-            context.sideEffect(
-                "shared", Long.class, call -> environment.call(call, identity, once)));
+        context
+            .sideEffect("shared", Long.class, call -> environment.call(call, identity, once))
+            .withTimeout(Program.LONG_TIMEOUT);
     try {
       return record(
           handler,

@@ -12,9 +12,7 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
@@ -57,21 +55,14 @@ final class SharedStateWorkload {
     restarts = random.chance(0.5);
   }
 
-  /**
-   * Returns the workflow types for a new process. Version 2 declares another scheduler and is used
-   * only for restarts, to check that a restarted run keeps its original scheduler and edition.
-   */
-  List<WorkflowType<?, ?>> types(int node, SimRuntime runtime, int edition) {
+  /** Returns the workflow types for a new process. Version 2 is used only for restarts. */
+  List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     SharedStateProgram.Environment environment = new NodeEnvironment(node, runtime);
     WorkflowCode<Long, Long> code =
-        (context, input) ->
-            new SharedStateProgram(context, environment, new StepOptions(edition), input).run();
-    WorkflowType<Long, Long> first = WorkflowType.of(TYPE, 1, Long.class, Long.class, code);
+        (context, input) -> new SharedStateProgram(context, environment, input).run();
     return List.of(
-        edition > 1
-            ? first.withOldRules(OldRules.ofEdition(edition))
-            : first.withOldRules(OldRules.EDITION_1),
-        WorkflowType.of(TYPE, 2, Long.class, Long.class, code).withOldRules(OldRules.THREADS));
+        WorkflowType.of(TYPE, 1, Long.class, Long.class, code),
+        WorkflowType.of(TYPE, 2, Long.class, Long.class, code));
   }
 
   void start(long withinMs) {
@@ -105,7 +96,7 @@ final class SharedStateWorkload {
   private void poll(WorkflowEngine engine) {
     RunDescription run = engine.views().describe(ID);
     if (run == null) {
-      if (FormatFeature.COOPERATIVE_RUNS.isIn(engine.views().format()) && (started || !healed)) {
+      if (started || !healed) {
         started = true;
         var _ =
             engine

@@ -15,7 +15,6 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Holder;
@@ -88,8 +87,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
                           case Fault.LinksSlow links -> links.delayMs() <= 150;
                           default -> each instanceof Fault.EffectsFail;
                         });
-    RollingUpgrade announcements =
-        new RollingUpgrade(world, cluster, marks, plan.workload().edition());
+    RollingUpgrade announcements = new RollingUpgrade(world, cluster, marks);
     for (int node = 1; node <= plan.allNodes(); node++) {
       announcements.announce(node);
     }
@@ -184,7 +182,6 @@ public final class SlowNodeWorkload implements EngineWorkload {
 
   @Override
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
-    StepOptions options = new StepOptions(plan.workload().edition());
     List<WorkflowType<?, ?>> types = new ArrayList<>();
     types.add(
         WorkflowType.of(
@@ -193,14 +190,15 @@ public final class SlowNodeWorkload implements EngineWorkload {
             Long.class,
             Long.class,
             (context, _) -> {
-              options
-                  .shortest(context.sideEffect("reserve", Long.class, _ -> reserve(node, runtime)))
+              context
+                  .sideEffect("reserve", Long.class, _ -> reserve(node, runtime))
+                  .withTimeout(Program.LONG_TIMEOUT)
                   .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
                   .call();
-              return options
-                  .shortest(
-                      context.sideEffect(
-                          "charge", Long.class, call -> charge(node, runtime, call.workflowId())))
+              return context
+                  .sideEffect(
+                      "charge", Long.class, call -> charge(node, runtime, call.workflowId()))
+                  .withTimeout(Program.LONG_TIMEOUT)
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call();
             }));
@@ -209,8 +207,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
           WorkflowType.of("render", 1, Long.class, Long.class, (_, input) -> input)
               .withRunsOn(LABEL));
     }
-    types.replaceAll(type -> type.withOldRules(OldRules.ofEdition(plan.workload().edition())));
-    return reference.editions().register(types);
+    return types;
   }
 
   @Override

@@ -63,9 +63,9 @@ final class TaskProgram {
   private TaskProgram() {}
 
   /** The workflow code. */
-  static Long run(WorkflowContext context, String program, StepOptions options) {
+  static Long run(WorkflowContext context, String program) {
     if (program.startsWith(LongTaskProgram.PREFIX)) {
-      return LongTaskProgram.run(context, program, options);
+      return LongTaskProgram.run(context, program);
     }
     for (int i = PREFIX.length(); i < program.length(); i++) {
       String step = context.workflowId() + "/" + i;

@@ -22,7 +22,6 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TaskExecution;
 import io.raftoral.workflow.worker.WorkerBuilder;
@@ -220,15 +219,13 @@ final class TaskWorkload implements SimWorker.Environment {
   }
 
   private void createQueue(WorkflowEngine engine) {
-    if (FormatFeature.EXECUTION_RECORDS.isIn(engine.views().format())) {
-      QueueLimits limits = QueueLimits.atMost(16).withKeptFor(Duration.ofSeconds(5));
-      Futures.whenDone(
-          engine
-              .requests()
-              .execute(new Request.PutQueue(LongTaskProgram.QUEUE, limits, false, "long-tasks")),
-          _ -> hasQueue = true,
-          _ -> {});
-    }
+    QueueLimits limits = QueueLimits.atMost(16).withKeptFor(Duration.ofSeconds(5));
+    Futures.whenDone(
+        engine
+            .requests()
+            .execute(new Request.PutQueue(LongTaskProgram.QUEUE, limits, false, "long-tasks")),
+        _ -> hasQueue = true,
+        _ -> {});
   }
 
   /** Sometimes kills or isolates a node soon after it has recorded an execution. */

@@ -12,7 +12,6 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The workflow of {@link WakeupWorkload}. It waits for one event, and reports through side effects
@@ -63,7 +62,7 @@ final class WaitingWorkflow {
     }
   }
 
-  /** A kind of wait, with its documented endings in edition 1 and in later ones. */
+  /** A kind of wait, with its documented ending. */
   enum Wait {
     TIMER(Trigger.NONE, Ending.RESUMES),
     BACKOFF(Trigger.NONE, Ending.RESUMES),
@@ -74,67 +73,43 @@ final class WaitingWorkflow {
     CONDITION(Trigger.UPDATE, Ending.RESUMES),
     TIMEOUT(Trigger.TIMEOUT, Ending.TIMES_OUT),
     TIMEOUT_IN_SAGA(Trigger.TIMEOUT, Ending.COMPENSATES),
-    CAUGHT_CANCELLATION(Trigger.CANCEL, Ending.RESUMES, Ending.IS_CANCELLED),
-    FAILING_HANDLER(Trigger.SIGNAL, Ending.FAILS, Ending.RESUMES),
-    UNFINISHED_HANDLER(Trigger.SIGNAL, Ending.SKIPS, Ending.RESUMES),
-    CHILD_OF_CANCELLED_BRANCH(Trigger.NONE, Ending.RESUMES, Ending.SKIPS),
-    REUSED_CHILD_ID(Trigger.NONE, Ending.RESUMES, Ending.SKIPS),
+    CAUGHT_CANCELLATION(Trigger.CANCEL, Ending.IS_CANCELLED),
+    FAILING_HANDLER(Trigger.SIGNAL, Ending.RESUMES),
+    UNFINISHED_HANDLER(Trigger.SIGNAL, Ending.RESUMES),
+    CHILD_OF_CANCELLED_BRANCH(Trigger.NONE, Ending.SKIPS),
+    REUSED_CHILD_ID(Trigger.NONE, Ending.SKIPS),
     DEFAULT_BACKOFF(Trigger.NONE, Ending.RESUMES),
     BUSINESS_FAILURE(Trigger.NONE, Ending.FAILS);
 
     final Trigger trigger;
-    private final Ending edition1;
-    private final Ending later;
+    final Ending ending;
 
-    Wait(Trigger trigger, Ending both) {
-      this(trigger, both, both);
-    }
-
-    Wait(Trigger trigger, Ending edition1, Ending later) {
+    Wait(Trigger trigger, Ending ending) {
       this.trigger = trigger;
-      this.edition1 = edition1;
-      this.later = later;
-    }
-
-    Ending endingIn(int edition) {
-      return edition == 1 ? edition1 : later;
-    }
-
-    /** Returns the waits that code with these options can have. */
-    static Wait[] with(StepOptions options) {
-      return Stream.of(values())
-          .filter(
-              wait ->
-                  options.hasSafeDefaults()
-                      || (wait != DEFAULT_BACKOFF && wait != BUSINESS_FAILURE))
-          .toArray(Wait[]::new);
+      this.ending = ending;
     }
   }
 
   record Input(Wait kind, long waitMs) {}
 
   private final WorkflowContext context;
-  private final StepOptions options;
   private final EffectBody<Long> service;
   private final Duration duration;
   private boolean notified;
 
-  private WaitingWorkflow(
-      WorkflowContext context, StepOptions options, EffectBody<Long> service, long waitMs) {
+  private WaitingWorkflow(WorkflowContext context, EffectBody<Long> service, long waitMs) {
     this.context = context;
-    this.options = options;
     this.service = service;
     duration = Duration.ofMillis(waitMs);
   }
 
-  static WorkflowType<Input, Long> type(StepOptions options, EffectBody<Long> service) {
+  static WorkflowType<Input, Long> type(EffectBody<Long> service) {
     return WorkflowType.of(
         TYPE,
         1,
         Input.class,
         Long.class,
-        (context, input) ->
-            new WaitingWorkflow(context, options, service, input.waitMs).run(input.kind));
+        (context, input) -> new WaitingWorkflow(context, service, input.waitMs).run(input.kind));
   }
 
   private Long run(Wait kind) {
@@ -155,11 +130,10 @@ final class WaitingWorkflow {
           context.saga(
               saga -> {
                 saga.compensateWith(() -> call(RESUMED));
-                Effect<Long> charge =
-                    context
-                        .sideEffect(CHARGED, Long.class, service)
-                        .withTimeout(Duration.ofMinutes(1));
-                (options.hasSafeDefaults() ? charge : charge.withFinishOnCancel()).call();
+                context
+                    .sideEffect(CHARGED, Long.class, service)
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call();
                 return receive();
               });
       case CAUGHT_CANCELLATION -> {
@@ -230,12 +204,11 @@ final class WaitingWorkflow {
   }
 
   private Effect<Long> effect(String name) {
-    return options.shortest(context.sideEffect(name, Long.class, service));
+    return context.sideEffect(name, Long.class, service).withTimeout(Program.LONG_TIMEOUT);
   }
 
   private ChildWorkflow<Long> startChild(Wait kind) {
-    return context.startChild(
-        type(options, service), childId(), new Input(kind, duration.toMillis()));
+    return context.startChild(type(service), childId(), new Input(kind, duration.toMillis()));
   }
 
   private String childId() {

@@ -18,7 +18,6 @@ import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -53,7 +52,6 @@ public final class WakeupWorkload implements EngineWorkload {
   private final SimRandom random;
   private final MemoryPressure memory;
   private final EngineConfig.Sleep sleep;
-  private final int edition;
   private final boolean everyNode;
   private final List<Client> unfinished = new ArrayList<>();
 
@@ -76,7 +74,6 @@ public final class WakeupWorkload implements EngineWorkload {
     this.reference = reference;
     this.threads = threads;
     random = world.random("wakeups");
-    edition = plan.workload().edition();
     // These budgets hold one or two loaded runs, so most waiting runs are evicted.
     memory = new MemoryPressure(world, marks, cluster::violated, 0.6, 12_000L, 16_000L);
     sleep = random.pick(NO_SLEEP, new EngineConfig.Sleep(random.pick(0L, 300L), 100));
@@ -84,7 +81,7 @@ public final class WakeupWorkload implements EngineWorkload {
         Objects.requireNonNullElse(plan.workload().owners(), random.pick(OwnerPolicy.values()))
             == OwnerPolicy.EVERY_NODE;
     reference.onStep(step -> hasNewestFormat = step.meta().format() == Format.NEWEST);
-    RollingUpgrade announcements = new RollingUpgrade(world, cluster, marks, edition);
+    RollingUpgrade announcements = new RollingUpgrade(world, cluster, marks);
     for (int node = 1; node <= plan.allNodes(); node++) {
       announcements.announce(node);
     }
@@ -102,7 +99,7 @@ public final class WakeupWorkload implements EngineWorkload {
   /** Starts a run, triggers its event and checks its end. It repeats only unapplied requests. */
   private final class Client {
     private final String id;
-    private final Wait kind = random.pick(Wait.with(new StepOptions(edition)));
+    private final Wait kind = random.pick(Wait.values());
     private final long waitMs = random.between(200, 3_000);
 
     Client(String id) {
@@ -159,7 +156,7 @@ public final class WakeupWorkload implements EngineWorkload {
     }
 
     private void checkEnd(RunRules.Run run) {
-      Ending expected = kind.endingIn(edition);
+      Ending expected = kind.ending;
       boolean resumed = calls.contains(List.of(id, WaitingWorkflow.RESUMED));
       // A saga that timed out before its first step may or may not compensate.
       boolean optional =
@@ -168,7 +165,7 @@ public final class WakeupWorkload implements EngineWorkload {
         cluster.violated(
             Invariant.I9_JOURNAL,
             0,
-            "the ending " + expected + " of " + kind + " in edition " + edition,
+            "the ending " + expected + " of " + kind,
             (resumed ? "resumed: " : "not resumed: ") + run);
       }
     }
@@ -237,7 +234,6 @@ public final class WakeupWorkload implements EngineWorkload {
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     WorkflowType<?, ?> type =
         WaitingWorkflow.type(
-            new StepOptions(edition),
             effect -> {
               boolean first = calls.add(List.of(effect.workflowId(), effect.effect()));
               runtime.sleep(
@@ -251,13 +247,7 @@ public final class WakeupWorkload implements EngineWorkload {
               }
               return 0L;
             });
-    return reference
-        .editions()
-        .register(
-            List.of(
-                edition > 1
-                    ? type.withOldRules(OldRules.ofEdition(edition))
-                    : type.withOldRules(OldRules.EDITION_1)));
+    return List.of(type);
   }
 
   @Override

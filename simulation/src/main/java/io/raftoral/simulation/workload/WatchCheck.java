@@ -111,7 +111,7 @@ final class WatchCheck {
       if (previous != null) {
         previous.next = run;
       }
-      if (watchers.size() < MAX_WATCHERS && run.info.cooperative()) {
+      if (watchers.size() < MAX_WATCHERS) {
         watchers.add(new Watcher(run));
       }
     }

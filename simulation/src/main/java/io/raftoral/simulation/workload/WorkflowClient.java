@@ -303,7 +303,7 @@ final class WorkflowClient {
    * Decides whether to restart the workflow, at most once. Workflows that have children, continue
    * as new or are ended by request are excluded.
    */
-  private boolean mayRestart(WorkflowRequests sender, double chance) {
+  private boolean mayRestart(WorkflowRequests sender) {
     boolean isRestartable =
         program.chars().noneMatch(c -> "+*~".indexOf(c) >= 0)
             && !sender.cancels()
@@ -312,7 +312,7 @@ final class WorkflowClient {
         && !healed
         && !generations.origin().exists()
         && timeoutMs == 0
-        && random.chance(chance);
+        && random.chance(RESTART_CHANCE);
   }
 
   /** Schedules a restart of a running workflow from its beginning. */
@@ -333,20 +333,8 @@ final class WorkflowClient {
    * Sometimes plans a restart of a finished run from a random position, and returns whether it did.
    */
   private boolean maybePlanRestart(Finished run, WorkflowRequests sender) {
-    boolean cooperative = shared.ledger().seen(id).cooperativeRuns().contains(run.summary().run());
-    long last =
-        run.journal().stream().filter(entry -> cooperative || entry.branch().isEmpty()).count() - 1;
-    long position = random.between(0, last);
-    String lastForkOrJoin =
-        run.journal().stream()
-            .filter(entry -> entry.branch().isEmpty() && entry.position() <= position)
-            .map(HistoryEntry::kind)
-            .filter(kind -> kind.startsWith("fork") || kind.equals("join"))
-            .reduce("join", (before, after) -> after);
-    // Few runs outlive a change of scheduler, so all of those are restarted.
-    double chance =
-        cooperative == shared.ledger().isNewestProgramCooperative() ? RESTART_CHANCE : 1;
-    if (!cooperative && lastForkOrJoin.startsWith("fork") || !mayRestart(sender, chance)) {
+    long position = random.between(0, run.journal().size() - 1);
+    if (!mayRestart(sender)) {
       return false;
     }
     generations.restart(run.summary().run(), position);
@@ -473,7 +461,7 @@ final class WorkflowClient {
       WorkflowRequests sender = requests;
       if (sender != null) {
         sender.start(run.run());
-        if (mayRestart(sender, RESTART_CHANCE)) {
+        if (mayRestart(sender)) {
           restartSoon(run);
         }
       }

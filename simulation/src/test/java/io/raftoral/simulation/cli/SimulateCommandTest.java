@@ -143,17 +143,6 @@ class SimulateCommandTest {
         .isEqualTo(logOfWorkflows("--seeds", "1", "--owners", "every-node"));
   }
 
-  @Test
-  void editionOptionChangesOnlyTheEditionOfASeed(@TempDir Path directory) {
-    SimPlan drawn = PlanGenerator.generate(1, Profile.WORKFLOW, 0);
-    assertThat(drawn.workload().edition()).isNotEqualTo(3);
-    Path file = directory.resolve("plan.json");
-    PlanJson.write(file, drawn.withWorkload(drawn.workload().withEdition(3)));
-    assertThat(logOfWorkflows("--seeds", "1", "--edition", "3"))
-        .isEqualTo(logOfWorkflows("--plan", file.toString()))
-        .isNotEqualTo(logOfWorkflows("--seeds", "1"));
-  }
-
   private String logOfWorkflows(String... arguments) {
     printed.reset();
     String[] all =
@@ -176,8 +165,6 @@ class SimulateCommandTest {
     assertThat(run("--profile", "chaos")).isEqualTo(5);
     assertThat(run("--profile", "workflow", "--owners", "some")).isEqualTo(5);
     assertThat(run("--profile", "owners", "--owners", "leader")).isEqualTo(5);
-    assertThat(run("--edition", "0")).isEqualTo(5);
-    assertThat(run("--edition", "3", "--planted", "all")).isEqualTo(5);
     assertThat(run("--nodes", "99")).isEqualTo(5);
     assertThat(run("--jobs", "0")).isEqualTo(5);
     assertThat(run("--time-limit", "soon")).isEqualTo(5);

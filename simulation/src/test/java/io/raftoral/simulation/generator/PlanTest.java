@@ -10,7 +10,6 @@ import io.raftoral.simulation.plan.SimPlan.Profile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class PlanTest {
@@ -23,32 +22,6 @@ class PlanTest {
         assertThat(PlanJson.read(PlanJson.write(plan))).isEqualTo(plan);
       }
     }
-  }
-
-  @Test
-  void everyProfileWithWorkflowsDrawsEveryEdition() {
-    for (Profile profile : Profile.values()) {
-      List<Integer> editions =
-          LongStream.rangeClosed(1, 200)
-              .mapToObj(seed -> PlanGenerator.generate(seed, profile, 0).workload())
-              .filter(workload -> workload.workflows() > 0)
-              .map(SimPlan.Workload::edition)
-              .toList();
-      if (!editions.isEmpty()) {
-        assertThat(editions).as("%s", profile).containsOnly(1, 2, 3);
-      }
-    }
-  }
-
-  @Test
-  void aSavedPlanWithoutAnEditionHasEdition1() {
-    SimPlan plan = SimPlan.calm(1, 3, 1_000);
-    String text = PlanJson.write(plan.withWorkload(plan.workload().withEdition(2)));
-
-    assertThat(PlanJson.read(text.replaceFirst(",\\s*\"edition\" : 2", "")).workload().edition())
-        .isEqualTo(1);
-    assertThatThrownBy(() -> PlanJson.read(text.replace("\"edition\" : 2", "\"edition\" : 4")))
-        .hasMessageContaining("edition must be 1, 2 or 3");
   }
 
   @Test

@@ -26,7 +26,7 @@ class DoubleChargeExample {
     final List<Integer> charges = new ArrayList<>();
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Checkout {
     private final Bank bank;

@@ -30,7 +30,7 @@ class OwnWorkflowProperties {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "10s")
   public static class Checkout {
     private final Bank bank;

@@ -55,8 +55,6 @@ class SlowNodeProperties {
   @Property(tries = 2, edgeCases = EdgeCasesMode.NONE)
   void workflowsSurvivePowerLossWithASlowDisk(@ForAll("workflows") SimPlan plan) {
     assertThat(ClusterObserver.of(plan).result().counts().workflows()).isPositive();
-    SimPlan inEdition3 = plan.withWorkload(plan.workload().withEdition(3));
-    assertThat(ClusterObserver.of(inEdition3).result().counts().workflows()).isPositive();
   }
 
   /** The profile's rules require the move within ten seconds, and the return after healing. */

@@ -7,10 +7,8 @@ import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.workflow.Delivery;
-import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,50 +54,37 @@ class WorkflowProperties {
    * A workflow that runs side effects in sequence, the odd-numbered ones at most once. It returns
    * the steps whose outcome is unknown.
    */
-  private static WorkflowType<Integer, int[]> steps(List<Integer> executed, int edition) {
+  private static WorkflowType<Integer, int[]> steps(List<Integer> executed) {
     return WorkflowType.of(
-            "steps",
-            1,
-            Integer.class,
-            int[].class,
-            (context, count) -> {
-              var unknown = context.replicated("unknown", int[].class, new int[0]);
-              for (int step = 0; step < count; step++) {
-                int number = step;
-                try {
-                  Effect<Boolean> call =
-                      context
-                          .<Boolean>sideEffect(
-                              "step", Boolean.class, effect -> executed.add(number))
-                          .withDelivery(
-                              step % 2 == 1 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE);
-                  (edition == 3 ? call.withTimeout(Duration.ofMinutes(1)) : call).call();
-                } catch (OutcomeUnknownException lost) {
-                  int[] more = Arrays.copyOf(unknown.get(), unknown.get().length + 1);
-                  more[more.length - 1] = step;
-                  unknown.set(more);
-                }
-              }
-              return unknown.get();
-            })
-        .withOldRules(OldRules.ofEdition(edition));
+        "steps",
+        1,
+        Integer.class,
+        int[].class,
+        (context, count) -> {
+          var unknown = context.replicated("unknown", int[].class, new int[0]);
+          for (int step = 0; step < count; step++) {
+            int number = step;
+            try {
+              context
+                  .<Boolean>sideEffect("step", Boolean.class, effect -> executed.add(number))
+                  .withDelivery(step % 2 == 1 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE)
+                  .withTimeout(Duration.ofMinutes(1))
+                  .call();
+            } catch (OutcomeUnknownException lost) {
+              int[] more = Arrays.copyOf(unknown.get(), unknown.get().length + 1);
+              more[more.length - 1] = step;
+              unknown.set(more);
+            }
+          }
+          return unknown.get();
+        });
   }
 
   @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
   void resumesFromTheLastCheckpointAndKeepsDeliveryGuarantees(
       @ForAll("faults") List<NodeFault> faults, @ForAll long seed) {
-    checkDeliveryGuarantees(faults, seed, 1);
-  }
-
-  @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
-  void edition3ResumesFromTheLastCheckpointAndKeepsDeliveryGuarantees(
-      @ForAll("faults") List<NodeFault> faults, @ForAll long seed) {
-    checkDeliveryGuarantees(faults, seed, 3);
-  }
-
-  private static void checkDeliveryGuarantees(List<NodeFault> faults, long seed, int edition) {
     List<Integer> executed = new ArrayList<>();
-    WorkflowType<Integer, int[]> type = steps(executed, edition);
+    WorkflowType<Integer, int[]> type = steps(executed);
     SimulatedCluster cluster = SimulatedCluster.of(3).seed(seed).register(type).build().open();
     SimulatedRun<int[]> run = cluster.start(type, "w", STEPS);
     int faultsDuringRun = 0;
@@ -143,11 +128,6 @@ class WorkflowProperties {
 
     assertThat(run.result().counts().workflows())
         .isGreaterThanOrEqualTo(plan.workload().workflows());
-  }
-
-  @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
-  void randomEdition3WorkflowResultsMatchTheirJournals(@ForAll("plans") SimPlan plan) {
-    randomWorkflowResultsMatchTheirJournals(plan.withWorkload(plan.workload().withEdition(3)));
   }
 
   @Provide

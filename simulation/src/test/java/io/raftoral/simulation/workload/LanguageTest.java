@@ -59,7 +59,6 @@ class LanguageTest {
           FamilyWorkload.class,
           WaitingWorkflow.class,
           RandomWorkflows.class,
-          StepOptions.class,
           KeyRules.class,
           EffectLedger.class);
 

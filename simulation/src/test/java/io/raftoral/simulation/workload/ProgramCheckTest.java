@@ -33,7 +33,7 @@ class ProgramCheckTest {
         new Finished(summary, program, List.of(journal)),
         program,
         new ExternalInputs(stopped, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
-        new EffectLedger.Seen(Set.of(), Set.of()));
+        new EffectLedger.Seen(Map.of()));
   }
 
   private static HistoryEntry entry(long position, String kind, String value) {
@@ -41,7 +41,7 @@ class ProgramCheckTest {
   }
 
   @Test
-  void onlyEdition2HandlesAQueuedMessageBeforeItResumesFromAReceive() {
+  void aQueuedMessageMayBeHandledBeforeTheCodeResumesFromAReceive() {
     long handled = Program.see(0, "7");
     Finished run =
         new Finished(
@@ -56,33 +56,28 @@ class ProgramCheckTest {
     ExternalInputs inputs =
         new ExternalInputs(false, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING);
 
-    assertThat(ProgramCheck.check(run, "S", inputs, new EffectLedger.Seen(Set.of(1L), Set.of(1L))))
-        .isNull();
-    assertThat(ProgramCheck.check(run, "S", inputs, new EffectLedger.Seen(Set.of(1L), Set.of())))
-        .contains("position 2 holds \"signal\"");
+    assertThat(ProgramCheck.check(run, "S", inputs, new EffectLedger.Seen(Map.of()))).isNull();
   }
 
   /** Each step of a journal starts with the number of its branch. */
   @ParameterizedTest
   @CsvSource({
-    "3, race, <|[a]a>, 0end 1assign 1effect 1throw, true",
-    "3, race, <|[a]a>, 0end 1assign 1assign 1end, false",
-    "2, race, <|[a]a>, 0end 1assign 1assign 1end, true",
-    "2, race, <|[a]a>, 0end 1assign 1effect 1throw, false",
-    "3, race, <|[]a>, 0end 1effect 1throw, true",
-    "3, race, <|[]a>, 0end 1assign 1end, false",
-    "3, race, <m[]a|>, 1end 0effect 0effect 0throw, true",
-    "3, race, <m|[a]m>, 1assign 0effect 0end 1effect 1end, true",
-    "3, race, <m|[]mm>, 0effect 0end 1effect 1cancel 1throw, true",
-    "3, race, <S|[a]m>, 1assign 0signal 0end 1cancel 1throw, true",
-    "3, race, <S|[a]m>, 0signal 0end 1assign 1cancel 1throw, false",
-    "3, any, {|[a]a}, 0end 1assign 1effect 1throw, true",
-    "3, any, {!|[a]a}, 0throw 1assign 1assign 1end, true",
-    "3, all, (|[a]a), 0end 1assign 1assign 1end, true",
-    "3, all, (!|[a]a), 0throw 1assign 1effect 1throw, true"
+    "race, <|[a]a>, 0end 1assign 1effect 1throw, true",
+    "race, <|[a]a>, 0end 1assign 1assign 1end, false",
+    "race, <|[]a>, 0end 1effect 1throw, true",
+    "race, <|[]a>, 0end 1assign 1end, false",
+    "race, <m[]a|>, 1end 0effect 0effect 0throw, true",
+    "race, <m|[a]m>, 1assign 0effect 0end 1effect 1end, true",
+    "race, <m|[]mm>, 0effect 0end 1effect 1cancel 1throw, true",
+    "race, <S|[a]m>, 1assign 0signal 0end 1cancel 1throw, true",
+    "race, <S|[a]m>, 0signal 0end 1assign 1cancel 1throw, false",
+    "any, {|[a]a}, 0end 1assign 1effect 1throw, true",
+    "any, {!|[a]a}, 0throw 1assign 1assign 1end, true",
+    "all, (|[a]a), 0end 1assign 1assign 1end, true",
+    "all, (!|[a]a), 0throw 1assign 1effect 1throw, true"
   })
-  void onlyEdition3CompensatesASagaThatEndsAfterItsBranchHasLost(
-      int edition, String join, String program, String steps, boolean isValid) {
+  void aSagaThatEndsAfterItsBranchHasLostCompensates(
+      String join, String program, String steps, boolean isValid) {
     List<HistoryEntry> journal = new ArrayList<>();
     journal.add(entry(1, "fork-" + join, "2 branches"));
     for (String step : steps.split(" ", -1)) {
@@ -109,8 +104,7 @@ class ProgramCheckTest {
             new Finished(summary, program, journal),
             program,
             new ExternalInputs(true, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
-            new EffectLedger.Seen(
-                Set.of(1L), Set.of(1L), edition == 3 ? Set.of(1L) : Set.of(), Map.of()));
+            new EffectLedger.Seen(Map.of()));
 
     if (isValid) {
       assertThat(violation).isNull();
@@ -121,25 +115,16 @@ class ProgramCheckTest {
 
   /** A branch {@code !} fails at once, and a branch {@code S} waits until it is cancelled. */
   @ParameterizedTest
-  @CsvSource({
-    "3, {!|S}, cancelled",
-    "3, {S|!}, cancelled",
-    "3, {!|S|!}, cancelled",
-    "3, {!|!}, failed",
-    "2, {!|S}, failed",
-    "2, {S|!}, cancelled",
-    "2, {!|S|!}, failed"
-  })
-  void onlyEdition3ThrowsTheCancellationOfAnAnyWhoseFirstBranchFailed(
-      int edition, String program, String end) {
+  @CsvSource({"{!|S}, cancelled", "{S|!}, cancelled", "{!|S|!}, cancelled", "{!|!}, failed"})
+  void aCancelledAnyThrowsTheCancellationEvenIfItsFirstBranchFailed(String program, String end) {
     String otherEnd = end.equals("failed") ? "cancelled" : "failed";
 
-    assertThat(checkCancelledAny(edition, program, end)).isNull();
-    assertThat(checkCancelledAny(edition, program, otherEnd))
+    assertThat(checkCancelledAny(program, end)).isNull();
+    assertThat(checkCancelledAny(program, otherEnd))
         .contains("holds \"" + otherEnd + "\", not \"" + end + '"');
   }
 
-  private static @Nullable String checkCancelledAny(int edition, String program, String end) {
+  private static @Nullable String checkCancelledAny(String program, String end) {
     List<String> parts = Program.Block.at(program, 0).parts();
     List<HistoryEntry> journal = new ArrayList<>();
     journal.add(entry(1, "fork-any", parts.size() + " branches"));
@@ -158,8 +143,7 @@ class ProgramCheckTest {
         new Finished(summary, program, journal),
         program,
         new ExternalInputs(false, true, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
-        new EffectLedger.Seen(
-            Set.of(1L), Set.of(1L), edition == 3 ? Set.of(1L) : Set.of(), Map.of()));
+        new EffectLedger.Seen(Map.of()));
   }
 
   /** A handler runs during the sleep, before the branch reads the length, or after that. */
@@ -199,7 +183,7 @@ class ProgramCheckTest {
         new Finished(summary, "T(j)", journal),
         "T(j)",
         new ExternalInputs(false, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
-        new EffectLedger.Seen(Set.of(1L), Set.of(1L), Set.of(1L), Map.of()));
+        new EffectLedger.Seen(Map.of()));
   }
 
   @Test
@@ -232,15 +216,15 @@ class ProgramCheckTest {
 
   @Test
   void aRunMayTimeOutWhileACancelledBranchIsStillRunning() {
-    HistoryEntry cancel = new HistoryEntry("1.0.", 1, TIME, "cancel", "", "", 1);
+    HistoryEntry cancel = new HistoryEntry("1.0.", 2, TIME, "cancel", "", "", 1);
     assertThat(
             check(
-                "m",
+                "(m)",
                 RunStatus.TIMED_OUT,
                 true,
                 entry(1, "fork-all", "1 branches"),
                 cancel,
-                entry(2, "timed-out", "")))
+                entry(3, "timed-out", "")))
         .isNull();
   }
 
@@ -251,8 +235,8 @@ class ProgramCheckTest {
   private static @Nullable String checkSleepingRun(String requestId, long requestedAt) {
     LogOrder order = new LogOrder();
     order.started("w1", 5);
-    order.filled(1, "", 1, 1, 10);
-    order.filled(1, "", 2, 1, 20);
+    order.filled(1, 1, 1, 10);
+    order.filled(1, 2, 1, 20);
     order.requested("w1", requestId, requestedAt);
     HistoryEntry[] journal = {
       entry(1, "timer-set", "1970-01-01T00:00:01Z"),
@@ -267,7 +251,7 @@ class ProgramCheckTest {
         new Finished(summary, "ta", List.of(journal)),
         "ta",
         inputs,
-        new EffectLedger.Seen(Set.of(), Set.of()));
+        new EffectLedger.Seen(Map.of()));
   }
 
   @Test
@@ -286,8 +270,8 @@ class ProgramCheckTest {
   void aMessageArrivingDuringAnEffectMayBeDeliveredAfterIt() {
     LogOrder order = new LogOrder();
     order.started("w1", 5);
-    order.filled(1, "", 1, 2, 10);
-    order.filled(1, "", 3, 1, 30);
+    order.filled(1, 1, 2, 10);
+    order.filled(1, 3, 1, 30);
     order.requested("w1", "n1", 7);
     order.requested("w1", "n2", 9);
     long hashAfterSignal = Program.see(0, "1");
@@ -306,7 +290,7 @@ class ProgramCheckTest {
                 new Finished(summary, "x", List.of(journal)),
                 "x",
                 inputs,
-                new EffectLedger.Seen(Set.of(), Set.of())))
+                new EffectLedger.Seen(Map.of())))
         .isNull();
   }
 
@@ -320,15 +304,15 @@ class ProgramCheckTest {
     order.requested("w1", requestId + 1, 3);
     order.started("w1", 5);
     order.requested("w1", requestId + 2, 7);
-    order.filled(1, "", 1, received.length, 10);
-    order.filled(1, "", received.length + 1, 1, 20);
+    order.filled(1, 1, received.length, 10);
+    order.filled(1, received.length + 1, 1, 20);
     List<HistoryEntry> journal = new ArrayList<>(List.of(received));
     long hash = Program.see(0, "2");
     if (program.startsWith("s")) {
       journal.add(entry(received.length + 1, "timer-set", "1970-01-01T00:00:10Z"));
       journal.add(entry(received.length + 2, "timer-fired", "1970-01-01T00:00:10Z"));
       hash = Program.see(hash, "" + Program.NOTHING);
-      order.filled(1, "", received.length + 2, 1, 30);
+      order.filled(1, received.length + 2, 1, 30);
     } else {
       journal.add(entry(received.length + 1, "timer-fired", "1970-01-01T00:00:01Z"));
     }
@@ -338,10 +322,7 @@ class ProgramCheckTest {
     ExternalInputs inputs =
         new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
-        new Finished(summary, program, journal),
-        program,
-        inputs,
-        new EffectLedger.Seen(Set.of(), Set.of()));
+        new Finished(summary, program, journal), program, inputs, new EffectLedger.Seen(Map.of()));
   }
 
   @Test

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import io.raftoral.workflow.base.RecordedRule;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -214,7 +213,6 @@ public record SimPlan(
    * @param questions the number of liveness probes after healing; 0 for all
    * @param queued the number of additional workflows that are started in a queue
    * @param owners which nodes own workflows; null to derive that from the seed
-   * @param edition the edition of the workflow code; 1 if a saved plan has none
    */
   public record Workload(
       int clients,
@@ -228,19 +226,10 @@ public record SimPlan(
       @JsonSetter(nulls = Nulls.AS_EMPTY) long retentionMs,
       @JsonSetter(nulls = Nulls.AS_EMPTY) int questions,
       @JsonSetter(nulls = Nulls.AS_EMPTY) int queued,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable OwnerPolicy owners,
-      @JsonSetter(nulls = Nulls.AS_EMPTY) int edition) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable OwnerPolicy owners) {
 
     /** A few clients that keep the cluster busy. */
     public static final Workload DEFAULT = new Workload(4, 2_000, 60, 4, 40, 16, 0, 0);
-
-    public Workload {
-      if (edition < 0 || edition > RecordedRule.CURRENT_EDITION) {
-        throw new IllegalArgumentException(
-            "edition must be " + "1, 2 or 3" + ", but is " + edition);
-      }
-      edition = Math.max(1, edition);
-    }
 
     /** Creates a workload that keeps finished runs forever. */
     public Workload(
@@ -264,8 +253,7 @@ public record SimPlan(
           0,
           0,
           0,
-          null,
-          1);
+          null);
     }
 
     /** Returns a copy with other numbers of clients and operations. */
@@ -282,8 +270,7 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          owners,
-          edition);
+          owners);
     }
 
     public Workload withWorkflows(int newWorkflows) {
@@ -299,8 +286,7 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          owners,
-          edition);
+          owners);
     }
 
     public Workload withSchedules(int newSchedules) {
@@ -316,8 +302,7 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          owners,
-          edition);
+          owners);
     }
 
     /** Returns a copy with another retention; 0 keeps finished runs forever. */
@@ -334,8 +319,7 @@ public record SimPlan(
           newRetentionMs,
           questions,
           queued,
-          owners,
-          edition);
+          owners);
     }
 
     /** Returns a copy with another number of liveness probes; 0 runs all. */
@@ -352,8 +336,7 @@ public record SimPlan(
           retentionMs,
           newQuestions,
           queued,
-          owners,
-          edition);
+          owners);
     }
 
     public Workload withQueued(int newQueued) {
@@ -369,25 +352,7 @@ public record SimPlan(
           retentionMs,
           questions,
           newQueued,
-          owners,
-          edition);
-    }
-
-    public Workload withEdition(int newEdition) {
-      return new Workload(
-          clients,
-          operations,
-          thinkMs,
-          keys,
-          readPercent,
-          valueBytes,
-          workflows,
-          schedules,
-          retentionMs,
-          questions,
-          queued,
-          owners,
-          newEdition);
+          owners);
     }
 
     /** Returns a copy with a fixed owner policy. */
@@ -404,8 +369,7 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          newOwners,
-          edition);
+          newOwners);
     }
   }
 

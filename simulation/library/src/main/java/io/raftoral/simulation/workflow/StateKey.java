@@ -98,13 +98,6 @@ public final class StateKey {
   }
 
   /**
-   * Whether this is the key of a timer: a pending one, or a stale one that format 1 did not remove.
-   */
-  public boolean isTimer() {
-    return bytes[KIND_OFFSET] == 'T';
-  }
-
-  /**
    * Whether engine threads read this record without a lock. They read run and branch heads under
    * the run's lock.
    */
