@@ -129,11 +129,11 @@ public class CheckpointBenchmark {
   public static class Streaming extends Cluster {
     @Setup
     public void start() throws IOException, InterruptedException {
-      start(Api.EDITION_1, 0, BATCH);
+      start(Api.PLAIN, 0, BATCH);
     }
   }
 
-  /** Edition 3 workflows that assign a replicated field. */
+  /** Workflows that assign a replicated field. */
   public static class Writing extends Cluster {
     /** An {@code ANNOTATED} class, or its counterpart on the {@code PLAIN} API. */
     @Param("ANNOTATED")
@@ -152,7 +152,7 @@ public class CheckpointBenchmark {
     }
   }
 
-  /** Edition 3 workflows that call side effects. */
+  /** Workflows that call side effects. */
   public static class Calling extends Cluster {
     /** An {@code ANNOTATED} class, or its counterpart on the {@code PLAIN} API. */
     @Param("ANNOTATED")
@@ -160,9 +160,6 @@ public class CheckpointBenchmark {
 
     @Setup
     public void start() throws IOException, InterruptedException {
-      if (api == Api.EDITION_1) {
-        throw new IllegalArgumentException("api must be ANNOTATED or PLAIN for side effects");
-      }
       start(api, 0, CheckpointWorkflow.SIDE_EFFECTS);
     }
   }
@@ -173,7 +170,7 @@ public class CheckpointBenchmark {
   public static class Waiting extends Cluster {
     @Setup
     public void start(BenchmarkParams benchmark) throws IOException, InterruptedException {
-      start(Api.EDITION_1, benchmark.getThreads(), 1);
+      start(Api.PLAIN, benchmark.getThreads(), 1);
     }
   }
 
@@ -215,7 +212,7 @@ public class CheckpointBenchmark {
     cluster.workflows().awaitCheckpoints(1);
   }
 
-  /** Committed calls of {@code ReplicatedVar.set} per second in edition 1, across all workflows. */
+  /** Committed calls of {@code ReplicatedVar.set} per second, across all workflows. */
   @Benchmark
   @BenchmarkMode(Mode.Throughput)
   @OutputTimeUnit(TimeUnit.SECONDS)

@@ -10,7 +10,6 @@ import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,10 +53,8 @@ public final class AssigningWorkflows implements AutoCloseable {
   public enum Api {
     /** {@link CheckpointWorkflow}. */
     ANNOTATED,
-    /** Its counterpart on the plain API, in the same edition. */
-    PLAIN,
-    /** Assignments on the plain API in edition 1. Only this variant supports callers. */
-    EDITION_1
+    /** Its counterpart on the plain API. Only this variant supports callers. */
+    PLAIN
   }
 
   /** Synchronizes a caller with its workflow. */
@@ -141,8 +138,7 @@ public final class AssigningWorkflows implements AutoCloseable {
     var meter = new CheckpointWorkflow.Meter(values, active, checkpoints);
     return switch (api) {
       case ANNOTATED -> WorkflowType.of(CheckpointWorkflow.class, meter);
-      case PLAIN -> CheckpointWorkflow.plain(meter);
-      case EDITION_1 -> type(active).withOldRules(OldRules.EDITION_1);
+      case PLAIN -> handshakes.isEmpty() ? CheckpointWorkflow.plain(meter) : type(active);
     };
   }
 

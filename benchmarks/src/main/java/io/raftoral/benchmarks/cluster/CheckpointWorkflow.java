@@ -15,8 +15,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 
 /**
- * An endless edition 3 workflow that only makes checkpoints. Its input is the number of assignments
- * per commit, or {@link #SIDE_EFFECTS}. {@link #plain} is the same code on the plain API.
+ * An endless workflow that only makes checkpoints. Its input is the number of assignments per
+ * commit, or {@link #SIDE_EFFECTS}. {@link #plain} is the same code on the plain API.
  */
 @DistributedWorkflow(name = AssigningWorkflows.TYPE)
 public class CheckpointWorkflow {

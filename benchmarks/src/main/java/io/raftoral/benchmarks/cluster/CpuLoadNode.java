@@ -11,6 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +47,11 @@ public final class CpuLoadNode {
   private static String runEffects(WorkflowContext context, Work work) {
     String node = "";
     for (int i = 0; i < work.effects(); i++) {
-      node = context.sideEffect("burn", String.class, effect -> execute(work, effect)).call();
+      node =
+          context
+              .sideEffect("burn", String.class, effect -> execute(work, effect))
+              .withTimeout(Duration.ofMinutes(1))
+              .call();
     }
     return node;
   }
@@ -69,6 +74,7 @@ public final class CpuLoadNode {
                   "timed",
                   StepStart.class,
                   effect -> new StepStart(effect.node(), System.nanoTime()))
+              .withTimeout(Duration.ofMinutes(1))
               .call());
     }
     return new StepStarts(effects);

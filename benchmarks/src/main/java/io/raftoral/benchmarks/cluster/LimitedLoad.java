@@ -101,7 +101,8 @@ public final class LimitedLoad implements AutoCloseable {
   }
 
   private int run(WorkflowContext context, int steps) {
-    Effect<SampleOrder> unlimited = context.sideEffect("e", SampleOrder.class, _ -> body());
+    Effect<SampleOrder> unlimited =
+        context.sideEffect("e", SampleOrder.class, _ -> body()).withTimeout(Duration.ofMinutes(1));
     for (int step = 0; step < steps; step++) {
       Limit currentLimit = limit;
       Effect<SampleOrder> effect =

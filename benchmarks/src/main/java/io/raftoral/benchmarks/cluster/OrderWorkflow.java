@@ -13,7 +13,7 @@ import java.util.List;
  * The headline workflow, written as the README recommends. Each step takes and returns an order,
  * has a timeout, and is followed by a status change. The benchmarks never send the signal.
  */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class OrderWorkflow {
   public static final int STEPS = 5;
 

@@ -63,6 +63,7 @@ public final class Orders {
         order.fate() == Scenario.DIVERGED && !active.getAsBoolean() && diverged.add(id);
     context
         .sideEffect(diverges ? "invoice" : "charge", String.class, _ -> charge(id, order.fate()))
+        .withTimeout(Duration.ofMinutes(1))
         .withRetry(order.fate() == Scenario.RETRYING ? MANY_RETRIES : RetryPolicy.NONE)
         .call();
     if (order.fate() == Scenario.AWAITING_APPROVAL || order.fate() == Scenario.DIVERGED) {

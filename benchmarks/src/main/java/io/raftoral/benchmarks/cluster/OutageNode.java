@@ -4,6 +4,7 @@ import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
+import java.time.Duration;
 
 /**
  * A node process whose workflows call short side effects forever, and print the time and workflow
@@ -41,6 +42,7 @@ public final class OutageNode {
                       Thread.sleep(EFFECT_MS);
                       return true;
                     })
+                .withTimeout(Duration.ofMinutes(1))
                 .call();
           }
         });

@@ -70,7 +70,7 @@ public final class ServiceNode {
               .retention(Duration.ofDays(30))
               .avoidSlowNodes(kind == Kind.AVOIDING)
               .interceptor(new FailingDatabase())
-              .register(Edition3OrderWorkflow.class)
+              .register(OrderWorkflow.class)
               .start()) {
         serve((verb, argument) -> respond(node, verb, argument));
       }
@@ -103,7 +103,7 @@ public final class ServiceNode {
       case CALL -> {
         SampleOrder order = ORDERS.forStep(argument, 0);
         SampleOrder result =
-            node.client().start(Edition3OrderWorkflow::run, "order-" + argument, order).result();
+            node.client().start(OrderWorkflow::run, "order-" + argument, order).result();
         yield result.equals(new SampleOrder(order.id(), order.items().reversed()))
             ? Ending.OK
             : Ending.WRONG;

@@ -45,7 +45,10 @@ public final class StepWorkflows {
   private int run(WorkflowContext context, Kind kind, int steps) {
     ReplicatedVar<SampleOrder> variable =
         context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
-    Effect<SampleOrder> effect = context.sideEffect("e", SampleOrder.class, _ -> values.next());
+    Effect<SampleOrder> effect =
+        context
+            .sideEffect("e", SampleOrder.class, _ -> values.next())
+            .withTimeout(Duration.ofMinutes(1));
     for (int i = 0; i < steps; i++) {
       boolean assign =
           switch (kind) {
@@ -73,7 +76,9 @@ public final class StepWorkflows {
           run(context, Kind.ASSIGN, history);
           context.commit();
           Effect<SampleOrder> effect =
-              context.sideEffect("tick", SampleOrder.class, effectContext -> values.next());
+              context
+                  .sideEffect("tick", SampleOrder.class, effectContext -> values.next())
+                  .withTimeout(Duration.ofMinutes(1));
           while (true) {
             effect.call();
           }

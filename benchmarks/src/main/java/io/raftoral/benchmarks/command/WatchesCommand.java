@@ -11,7 +11,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,18 +31,21 @@ final class WatchesCommand extends InProcessCommand {
   /** Assigns the current time after each signal. */
   private static final WorkflowType<String, String> CLOCK =
       WorkflowType.<String, String>of(
-              "clock",
-              1,
-              String.class,
-              String.class,
-              (context, _) -> {
-                ReplicatedVar<Long> time = context.replicated("time", Long.class, 0L);
-                while (true) {
-                  var _ = context.receive("tick", String.class);
-                  time.set(context.sideEffect("now", Long.class, _ -> System.nanoTime()).call());
-                }
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "clock",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> {
+            ReplicatedVar<Long> time = context.replicated("time", Long.class, 0L);
+            while (true) {
+              var _ = context.receive("tick", String.class);
+              time.set(
+                  context
+                      .sideEffect("now", Long.class, _ -> System.nanoTime())
+                      .withTimeout(Duration.ofMinutes(1))
+                      .call());
+            }
+          });
 
   @Option(
       names = "--watches",

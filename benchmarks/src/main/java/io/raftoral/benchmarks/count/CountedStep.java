@@ -16,7 +16,7 @@ public enum CountedStep {
   SIGNAL(1),
   /** A whole run of the headline workflow, on an otherwise idle cluster. */
   LONE_ORDER(1),
-  /** The same in edition 1, with two assignments after each effect and no signal handler. */
+  /** The same on the plain API, with two assignments after each effect and no signal handler. */
   LONE_PLAIN_ORDER(1),
   /** A value is assigned in a map on every node, without the workflow engine. */
   RAW_ENTRY(1),

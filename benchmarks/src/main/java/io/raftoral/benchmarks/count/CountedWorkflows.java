@@ -11,7 +11,6 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.node.Measurements;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,12 +38,7 @@ final class CountedWorkflows implements AutoCloseable {
 
   private static final WorkflowType<SampleOrder, SampleOrder> PLAIN_ORDER =
       WorkflowType.of(
-              "plain-order",
-              1,
-              SampleOrder.class,
-              SampleOrder.class,
-              CountedWorkflows::runPlainOrder)
-          .withOldRules(OldRules.EDITION_1);
+          "plain-order", 1, SampleOrder.class, SampleOrder.class, CountedWorkflows::runPlainOrder);
 
   private final EngineCluster cluster;
   private final Map<Integer, SampleOrders> ordersBySize = new HashMap<>();
@@ -76,7 +70,9 @@ final class CountedWorkflows implements AutoCloseable {
     String value = value(work.valueBytes());
     ReplicatedVar<String> variable = context.replicated("v", String.class, "");
     Effect<String> effect =
-        context.sideEffect("e", String.class, effectContext -> body(work, value));
+        context
+            .sideEffect("e", String.class, effectContext -> body(work, value))
+            .withTimeout(Duration.ofMinutes(1));
     for (int i = 0; i < work.steps(); i++) {
       if (work.step() == CountedStep.LONE_ASSIGNMENT && active.getAsBoolean()) {
         LockSupport.parkNanos(StepCounts.PAUSE.toNanos());
@@ -129,7 +125,11 @@ final class CountedWorkflows implements AutoCloseable {
     ReplicatedVar<SampleOrder> last = context.replicated("last", SampleOrder.class, order);
     ReplicatedVar<String> status = context.replicated("status", String.class, "NEW");
     for (int step = 1; step <= OrderWorkflow.STEPS; step++) {
-      last.set(context.sideEffect("process", SampleOrder.class, _ -> order).call());
+      last.set(
+          context
+              .sideEffect("process", SampleOrder.class, _ -> order)
+              .withTimeout(Duration.ofMinutes(1))
+              .call());
       status.set("STEP_" + step);
     }
     return last.get();

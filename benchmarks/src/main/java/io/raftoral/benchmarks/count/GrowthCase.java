@@ -9,7 +9,6 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.CompletionToken;
 import java.time.Duration;
 import java.util.Collections;
@@ -55,15 +54,15 @@ enum GrowthCase {
   static final String NAME = "item";
 
   static final WorkflowType<Integer, Integer> CHILD =
-      WorkflowType.of("child", 1, Integer.class, Integer.class, GrowthCase::sleep)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("child", 1, Integer.class, Integer.class, GrowthCase::sleep);
 
   private static final TaskType<Integer, Integer> TASK =
       TaskType.of(NAME, Integer.class, Integer.class).withRetry(RetryPolicy.NONE);
 
   /** Runs the operation, and adds the signal names of its completions to {@code completions}. */
   void run(WorkflowContext context, List<Integer> items, Set<String> completions) {
-    Effect<Integer> step = context.sideEffect(NAME, Integer.class, _ -> 1);
+    Effect<Integer> step =
+        context.sideEffect(NAME, Integer.class, _ -> 1).withTimeout(Duration.ofMinutes(1));
     Callable<Integer> receive = () -> context.receive(NAME, Integer.class);
     int[] received = {0};
     switch (this) {

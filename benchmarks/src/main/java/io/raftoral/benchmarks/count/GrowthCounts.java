@@ -9,7 +9,6 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.CompletionResponse;
 import io.raftoral.workflow.wire.Request;
@@ -46,7 +45,6 @@ public final class GrowthCounts {
     this.size = size;
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(ID, 1, Integer.class, Integer.class, this::runWorkflow)
-            .withOldRules(OldRules.EDITION_2)
             .withQuery(NAME, Integer.class, (_, _) -> 1);
     cluster = SlowCluster.start(List.of(type, GrowthCase.CHILD));
   }

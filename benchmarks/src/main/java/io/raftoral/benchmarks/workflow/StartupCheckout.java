@@ -4,12 +4,11 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
 /** The workflow of {@link FirstResult}: the README's saga, with steps that call no service. */
-@DistributedWorkflow(edition = 2)
+@DistributedWorkflow
 public class StartupCheckout {
   @Replicated private String status = "NEW";
 
@@ -27,12 +26,12 @@ public class StartupCheckout {
         });
   }
 
-  @SideEffect(timeout = "10s", retry = @Retry(attempts = 30, maxBackoff = "10m"))
+  @SideEffect(timeout = "10s")
   private String charge(Order order) {
-    return "charged " + order.cents() + " cents with key " + Workflow.operationKey();
+    return "charged " + order.cents() + " cents with key " + Workflow.idempotencyKey();
   }
 
-  @SideEffect(timeout = "10s", retry = @Retry(attempts = 30, maxBackoff = "10m"))
+  @SideEffect(timeout = "10s")
   private void refund(Order order) {
     System.out.println("refunded order " + order.id());
   }

@@ -91,7 +91,7 @@ class CheckpointBenchmarkTest {
     "sideEffect, ANNOTATED",
     "sideEffect, PLAIN"
   })
-  void edition3CheckpointsAreCounted(String benchmark, String api) throws RunnerException {
+  void checkpointsOfBothApisAreCounted(String benchmark, String api) throws RunnerException {
     RunResult result =
         run(shortRun(benchmark).warmupIterations(0).param("concurrency", "2").param("api", api));
     assertThat(result.getPrimaryResult().getScore()).isPositive();

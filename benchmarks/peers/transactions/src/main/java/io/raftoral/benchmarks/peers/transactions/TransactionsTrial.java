@@ -13,6 +13,7 @@ import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
 
 /**
  * Benchmarks Raftoral's transactional steps on three nodes in this JVM. Each step commits an
@@ -51,7 +52,10 @@ public final class TransactionsTrial implements Workload {
   private int run(WorkflowContext context, int steps) {
     for (int i = 0; i < steps; i++) {
       int step = i;
-      context.sideEffect("pay", SampleOrder.class, effect -> pay(effect.workflowId(), step)).call();
+      context
+          .sideEffect("pay", SampleOrder.class, effect -> pay(effect.workflowId(), step))
+          .withTimeout(Duration.ofMinutes(1))
+          .call();
     }
     return steps;
   }

@@ -13,15 +13,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @NullMarked
-class Edition3OrderWorkflowTest {
+class OrderWorkflowTest {
   @Test
-  void inheritedStepsAndAssignmentsAreRecorded(@TempDir Path directory) {
-    WorkflowType<?, ?> type = WorkflowType.of(Edition3OrderWorkflow.class);
-    assertThat(type.edition()).isEqualTo(3);
+  void stepsAndAssignmentsAreRecorded(@TempDir Path directory) {
+    WorkflowType<?, ?> type = WorkflowType.of(OrderWorkflow.class);
     try (var cluster =
         EngineCluster.start(1, EngineCluster.ELECTION_TIMEOUT, directory, List.of(type))) {
       RaftoralClient client = cluster.client();
-      client.start(Edition3OrderWorkflow::run, "order", new SampleOrders(256).next()).result();
+      client.start(OrderWorkflow::run, "order", new SampleOrders(256).next()).result();
       List<String> names = client.history("order").map(HistoryEntry::name).toList();
       assertThat(names).filteredOn("process"::equals).hasSize(OrderWorkflow.STEPS);
       assertThat(names).filteredOn("status"::equals).hasSize(OrderWorkflow.STEPS);
