@@ -138,7 +138,12 @@ class AbandonedEffectsTest {
 
   @Test
   void aCancelledRunEndsAlthoughItsEffectDoesNot() {
-    start((context, input) -> uninterruptible(context, "e").call());
+    start(
+        (context, input) ->
+            uninterruptible(context, "e")
+                .withTimeout(Duration.ofHours(1))
+                .withFinishOnCancel(false)
+                .call());
     CompletableFuture<?> cancellation =
         cluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     cluster.advance(1_000);
@@ -172,7 +177,10 @@ class AbandonedEffectsTest {
         (context, input) -> {
           for (int i = 0; ; i++) {
             try {
-              uninterruptible(context, "e" + i).withTimeout(SECOND).call();
+              uninterruptible(context, "e" + i)
+                  .withTimeout(SECOND)
+                  .withRetry(RetryPolicy.NONE)
+                  .call();
             } catch (RuntimeException timedOut) {
               // Continue with the next effect.
             }

@@ -347,11 +347,11 @@ class ActivityTest {
             String.class,
             String.class,
             (context, input) -> context.receive("go", String.class));
-    TestCluster cluster = TestCluster.unopened(3, config -> config, type);
-    cluster.node(3).registered = List.of();
-    cluster.open();
+    TestCluster cluster = TestCluster.of(3, type);
     cluster.elect(1);
-    cluster.settle();
+    cluster.crash(3);
+    cluster.node(3).registered = List.of();
+    cluster.restart(3);
     cluster.submit("w", "w", "\"in\"");
     cluster.settle();
 

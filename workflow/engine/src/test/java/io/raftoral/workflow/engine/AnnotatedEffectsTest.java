@@ -171,7 +171,7 @@ class AnnotatedEffectsTest {
       }
     }
 
-    @SideEffect(heartbeatTimeout = "30s")
+    @SideEffect(heartbeatTimeout = "30s", retry = @Retry(attempts = 1))
     private int copy() throws TimeoutException {
       Workflow.progress().report(1);
       waitForever();

@@ -341,7 +341,7 @@ class AnnotatedLanguageTest {
   static class Throws {
     @Replicated private int attempts;
 
-    @SideEffect(timeout = "1h")
+    @SideEffect(timeout = "1h", notOn = DeclinedException.class)
     private String charge() throws DeclinedException {
       if (attempts < 3) {
         throw new DeclinedException("no money");

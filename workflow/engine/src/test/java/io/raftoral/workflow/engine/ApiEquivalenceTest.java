@@ -278,7 +278,9 @@ class ApiEquivalenceTest {
       RunDescription run = cluster.describe(node, "w");
       List<String> lines = new ArrayList<>();
       run.journal()
-          .forEach(each -> lines.add(each.kind() + " " + each.name() + " " + each.value()));
+          .forEach(
+              each ->
+                  lines.add(each.kind() + " " + each.name() + " " + withoutFrames(each.value())));
       lines.add(run.summary().status() + " " + run.result() + " " + run.variables());
       if (run.summary().type().equals("approval")) {
         byte[] none = "null".getBytes(StandardCharsets.UTF_8);
@@ -294,5 +296,10 @@ class ApiEquivalenceTest {
       first = lines;
     }
     return first;
+  }
+
+  /** The two versions throw their exceptions from different methods. */
+  private static String withoutFrames(String value) {
+    return value.replaceAll("\\R\\tat .*", "");
   }
 }

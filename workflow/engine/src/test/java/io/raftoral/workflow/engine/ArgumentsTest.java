@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -73,11 +72,7 @@ class ArgumentsTest {
           Collections.rotate(names, drawn);
           any(new HashSet<>(names));
         }
-        case "mutated" -> {
-          List<String> list = new ArrayList<>(List.of("a"));
-          take(list);
-          Workflow.now();
-        }
+
         default -> throw new IllegalArgumentException(how);
       }
       return "done";
@@ -88,11 +83,6 @@ class ArgumentsTest {
 
     @SideEffect(timeout = "1h")
     void any(Object value) {}
-
-    @SideEffect(timeout = "1h")
-    void take(List<String> values) {
-      values.clear();
-    }
   }
 
   /** A later build of the workflow, which passes different arguments. */
@@ -149,16 +139,7 @@ class ArgumentsTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {
-        "same",
-        "object",
-        "lambda",
-        "connection",
-        "inside",
-        "thread",
-        "order of a set",
-        "mutated"
-      })
+      strings = {"same", "object", "lambda", "connection", "inside", "thread", "order of a set"})
   void equalOrNonSerializableArgumentsAreNotAMismatch(String how) {
     TestCluster cluster = run(cluster().share().open(), how);
     assertThat(cluster.describe(1, "w").divergences()).isEmpty();

@@ -32,6 +32,9 @@ class ChildStepRetryTest {
   private static final Pattern CHILD = Pattern.compile("retryStep on child \"(.*?)\"");
   private static final Pattern POSITION = Pattern.compile("restart it from position (\\d+)");
 
+  private static final String CONTINUED = "\"w\" has continued";
+  private static final String STILL_OPEN = "\"w\" has received the failure and is still open";
+
   private final OutageCluster cluster = new OutageCluster();
 
   /** The input is the number of generations down to "c0", which charges. */
@@ -50,7 +53,11 @@ class ChildStepRetryTest {
     AWAITS_SIGNAL,
     RETURNS,
     CONTINUES_AS_NEW,
-    REFUNDS
+    REFUNDS;
+
+    String refusal() {
+      return this == SLEEPS || this == AWAITS_SIGNAL ? STILL_OPEN : CONTINUED;
+    }
   }
 
   static Stream<Arguments> reactions() {
@@ -80,14 +87,12 @@ class ChildStepRetryTest {
           }
         });
 
-    assertThatThrownBy(() -> cluster.client.retryStep("c0", ""))
-        .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("\"w\" has continued");
+    assertRefused(reaction.refusal());
     if (reaction != Reaction.REFUNDS || depth > 0) {
       // Earlier releases allowed this restart, so it only gets a warning.
       assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
       assertThat(ClientProvider.restartKeyWarning(cluster.client, "c0", 0))
-          .contains("\"w\" has continued");
+          .contains(reaction.refusal());
     }
   }
 
@@ -176,11 +181,11 @@ class ChildStepRetryTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"PT1S, false", "PT1S, true", "PT1H, false", "PT1H, true"})
-  void anItemOfABatchIsRetried(String otherItem, boolean inBranches) {
-    run(context -> batch(context, otherItem, inBranches));
+  @ValueSource(booleans = {false, true})
+  void anItemOfAFinishedBatchIsRetried(boolean inBranches) {
+    run(context -> batch(context, inBranches));
     cluster.racing.nodes.advance(30_000);
-    assertRetriedWithWarning("\"w\" has continued");
+    assertRetriedWithWarning(CONTINUED);
     cluster.assertBooked("charge");
   }
 
@@ -189,13 +194,13 @@ class ChildStepRetryTest {
   void anItemIsNotRetriedIfItsBatchMayHandleTheFailure(Reaction reaction) {
     run(
         context ->
-            batch(context, "PT1S", true)
+            batch(context, true)
                 + switch (reaction) {
                   case SLEEPS -> pause(context, Duration.ofDays(1));
                   case AWAITS_SIGNAL -> context.receive("card", String.class);
                   default -> call(context, "refund");
                 });
-    assertRefused("c0");
+    assertRefused(reaction.refusal());
   }
 
   @Test
@@ -206,7 +211,7 @@ class ChildStepRetryTest {
                 List.<Callable<String>>of(
                     () -> pay(context, 0),
                     () -> context.startChild(child, "other", "PT5S").result())));
-    assertRefused("c0");
+    assertRefused(CONTINUED);
   }
 
   @Test
@@ -215,7 +220,7 @@ class ChildStepRetryTest {
         context ->
             outcome(context.startChild(child, "first", "0"))
                 + outcome(context.startChild(child, "c0", "0")));
-    assertRefused("c0");
+    assertRefused(CONTINUED);
   }
 
   @ParameterizedTest
@@ -236,11 +241,11 @@ class ChildStepRetryTest {
                       });
                   throw new IllegalStateException("sold out");
                 }));
-    assertRefused("c0");
+    assertRefused(delay.toHours() > 0 ? STILL_OPEN : CONTINUED);
   }
 
   @Test
-  void aChildIsRetriedWhileAnotherCompensationSleeps() {
+  void aChildIsRetriedOnceTheOtherCompensationsHaveEnded() {
     run(
         context ->
             context.saga(
@@ -249,24 +254,10 @@ class ChildStepRetryTest {
                   saga.compensateWith(() -> pay(context, 0));
                   throw new IllegalStateException("sold out");
                 }));
+    assertRefused(STILL_OPEN);
+    cluster.racing.nodes.advance(Duration.ofDays(1).toMillis());
     followAdvice("c0");
     cluster.assertBooked("charge");
-  }
-
-  @Test
-  void aCompensationThatAwaitsASignalWarns() {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () -> {
-                        outcome(context.startChild(child, "c0", "0"));
-                        context.receive("fallback", String.class);
-                      });
-                  throw new IllegalStateException("sold out");
-                }));
-    assertRetriedWithWarning("its compensation may have caught the failure");
   }
 
   private void assertRetriedWithWarning(String reason) {
@@ -280,16 +271,16 @@ class ChildStepRetryTest {
     assertThat(cluster.calls.getLast().operationKey()).isIn(keys);
   }
 
-  private void assertRefused(String id) {
-    assertThatThrownBy(() -> cluster.client.retryStep(id, ""))
+  private void assertRefused(String reason) {
+    assertThatThrownBy(() -> cluster.client.retryStep("c0", ""))
         .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("\"w\" has continued");
+        .hasMessageContaining(reason);
   }
 
-  private String batch(WorkflowContext context, String otherItem, boolean inBranches) {
+  private String batch(WorkflowContext context, boolean inBranches) {
     Function<String, ChildWorkflow<String>> start =
         item -> context.startChild(child, "c" + item, item);
-    List<String> items = List.of("0", otherItem);
+    List<String> items = List.of("0", "PT1S");
     return String.valueOf(
         inBranches
             ? context.all(items, item -> outcome(start.apply(item)))

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -281,8 +282,8 @@ class CodePositionTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"SAGA, 1", "MAIN, 0"})
-  void aTieInAStoredThreadsRunIsReportedOnlyInASaga(CodePosition position, int warnings) {
+  @EnumSource(names = {"SAGA", "MAIN"})
+  void aTieInAStoredThreadsRunIsReported(CodePosition position) {
     rules = OldRules.THREADS;
     var _ =
         run(
@@ -297,7 +298,7 @@ class CodePositionTest {
                                     call(context, "a", 1_000)::call,
                                     call(context, "b", 1_000)::call)))
                     + call(context, "confirm", 0).call());
-    assertThat(cluster().warningKinds()).hasSize(warnings);
+    assertThat(cluster().warningKinds()).containsExactly(RunWarning.OUTCOME_UNKNOWN);
   }
 
   private String raceBookings(

@@ -197,7 +197,12 @@ class CompensationOrderTest {
             && scenario.shape() == Shape.IN_CHILD
             && scenario.trigger() == Trigger.LOST_RACE;
     if (leavesChild) {
-      assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "child \"c\"");
+      assertThat(run.warningKinds())
+          .isEqualTo(
+              rules.includeEdition2()
+                  ? List.of(RunWarning.OUTCOME_UNKNOWN)
+                  : List.of(RunWarning.OUTCOME_UNKNOWN, RunWarning.CHILD_CANCELLED));
+      assertThat(run.warnings("w").getFirst().message()).startsWith("child \"c\" was still open");
     } else if (!scenario.finishes()) {
       assertThat(ledger).endsWith("charge");
       assertOneWarning(

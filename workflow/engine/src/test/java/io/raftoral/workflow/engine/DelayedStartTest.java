@@ -35,7 +35,6 @@ class DelayedStartTest extends Scenarios {
                   String more = context.poll("more", String.class).orElse("");
                   return input.equals("again") ? context.continueAsNew("in") : began + more;
                 }));
-    testCluster.announceAll();
     return testCluster;
   }
 
@@ -137,18 +136,5 @@ class DelayedStartTest extends Scenarios {
       assertThat(testCluster.node(2).blocked).isEmpty();
       assertThat(reminders).hasValue(2);
     }
-  }
-
-  @Test
-  void aDelayIsRejectedWhileAMemberRunsAnOlderRelease() {
-    TestCluster testCluster = three(type((context, input) -> input));
-    CompletableFuture<Answer> refused = start(testCluster, 1, Request.Start.NO_TIMEOUT, "in");
-    assertThat(refused).isCompletedExceptionally();
-    assertThat(refused.exceptionNow())
-        .hasMessageContaining("needs every member of the cluster to run a newer release");
-    testCluster.announceAll();
-    assertThat(start(testCluster, 1, Request.Start.NO_TIMEOUT, "in")).isCompleted();
-    assertThat(start(testCluster, -1, Request.Start.NO_TIMEOUT, "in").exceptionNow())
-        .hasMessageContaining("the delay of a run must be 0 to");
   }
 }

@@ -332,11 +332,11 @@ class DivergenceTest {
 
   @Test
   void aRunWhoseTypeIsMissingOnANodeIsBlockedThereAndSaysSo() {
-    TestCluster cluster =
-        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::originalCode));
-    cluster.node(3).registered = List.of();
-    cluster.open();
+    TestCluster cluster = TestCluster.of(3, type(DivergenceTest::originalCode));
     cluster.elect(1);
+    cluster.crash(3);
+    cluster.node(3).registered = List.of();
+    cluster.restart(3);
     cluster.settle();
     cluster.submit("w", "w", "\"in\"");
     cluster.runtime.runUntilIdle();

@@ -100,8 +100,11 @@ class EffectAttemptsTest {
         .extracting(call -> call.context().attempt())
         .containsExactly(1, 2, 3, 4);
     assertThat(cluster.world.calls())
-        .extracting(call -> call.context().idempotencyKey())
+        .extracting(call -> call.context().attemptKey())
         .doesNotHaveDuplicates();
+    assertThat(cluster.world.calls())
+        .extracting(call -> call.context().idempotencyKey())
+        .containsOnly(cluster.world.calls().getFirst().context().operationKey());
   }
 
   @Test
@@ -224,20 +227,16 @@ class EffectAttemptsTest {
                   return "ok";
                 }));
     cluster.settle();
-    long run = cluster.describe(1, "w").summary().run();
+    String key =
+        "test-"
+            + cluster.engine(1).clusterId()
+            + "/w/"
+            + cluster.describe(1, "w").summary().run()
+            + "/1";
 
     assertThat(cluster.world.calls()).hasSize(1);
     assertThat(cluster.world.calls().getFirst().context())
-        .isEqualTo(
-            new EffectContext(
-                "w",
-                "e",
-                1,
-                "test/w/" + run + "/1",
-                "test/w/" + run + "/1",
-                1,
-                "n1",
-                EffectProgress.NONE));
+        .isEqualTo(new EffectContext("w", "e", 1, key, key, 1, "n1", EffectProgress.NONE));
   }
 
   @Test

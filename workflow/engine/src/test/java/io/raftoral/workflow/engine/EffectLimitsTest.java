@@ -970,7 +970,7 @@ class EffectLimitsTest extends Scenarios {
                         .withLimit(BANK)
                         .call();
                   } catch (WorkflowCancelledException cancelled) {
-                    return context.receive("never", String.class);
+                    return context.shielded(() -> context.receive("never", String.class));
                   }
                 }));
     setConcurrencyLimit(testCluster, 1);

@@ -46,7 +46,7 @@ class EffectOutcomeTest {
                         return call.node();
                       });
               try {
-                return options.apply(effect).call();
+                return options.apply(effect.withHeartbeatTimeout(Duration.ofHours(1))).call();
               } catch (OutcomeUnknownException unknown) {
                 return "unknown";
               } catch (SideEffectFailedException failed) {
@@ -93,8 +93,8 @@ class EffectOutcomeTest {
     long run = cluster.describe(1, "w").summary().run();
     failOver(cluster);
     assertThat(result(cluster)).isEqualTo("\"paid\"");
-    assertThat(executions)
-        .containsExactly("run on n1, attempt 1", "verified on n2 for test/w/" + run + "/1");
+    assertThat(executions).hasSize(2).startsWith("run on n1, attempt 1");
+    assertThat(executions.getLast()).matches("verified on n2 for test-\\w+/w/" + run + "/1");
     assertThat(cluster.describe(3, "w").result()).isEqualTo("\"paid\"");
   }
 

@@ -22,10 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Encryption requires support from every member, because older releases would fail runs with
- * encrypted values.
- */
+/** What a cluster with a codec encrypts. */
 class EncryptionFormatTest {
   private static final Envelopes ENVELOPES =
       Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));
@@ -82,15 +79,11 @@ class EncryptionFormatTest {
   }
 
   @Test
-  void noRunStartsUntilAllMembersSupportEncryption() {
+  void aRunsValuesAreStoredEncrypted() {
     TestCluster cluster = TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), TYPE);
     cluster.elect(1);
     cluster.settle();
-    CompletableFuture<Answer> early = cluster.start("w", "a", "\"Ada\"");
-    assertThat(early.exceptionNow())
-        .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("storing values encrypted");
-    cluster.announceAll();
+
     CompletableFuture<Answer> started = cluster.start("w", "a", "\"Ada\"");
     cluster.settle();
     assertThat(started).isCompleted();

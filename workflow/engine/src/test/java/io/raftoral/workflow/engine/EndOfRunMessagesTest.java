@@ -183,12 +183,11 @@ class EndOfRunMessagesTest {
     cluster.assertResult("b");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"THREADS", "EDITION_1", "EDITION_3"})
-  void aSignalBehindTheAwaitedOneIsHandledButLateInAStoredEdition1Run(Rules rules) {
+  @Test
+  void aSignalBehindTheAwaitedOneIsHandled() {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
+            type(
                 (context, _) -> {
                   Queue<String> work = work(context);
                   context.await(() -> work.poll() != null);
@@ -196,9 +195,8 @@ class EndOfRunMessagesTest {
                 }));
     cluster.proposeSignal("add", "a");
     cluster.proposeSignal("add", "b");
-    cluster.assertResult(rules.includeEdition2() ? "left [b]" : "left []");
-    assertThat(cluster.warningKinds())
-        .isEqualTo(rules.includeEdition2() ? List.of() : List.of(RunWarning.LATE_MESSAGE));
+    cluster.assertResult("left [b]");
+    assertThat(cluster.warningKinds()).isEmpty();
   }
 
   @Test

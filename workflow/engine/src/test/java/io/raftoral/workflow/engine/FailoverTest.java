@@ -80,11 +80,10 @@ class FailoverTest {
       cluster.runtime.runUntilIdle();
       cluster.runLater();
       if (cluster.uncommitted() == 0) {
-        long next = cluster.runtime.nextAlarmMs();
-        if (next < 0) {
+        if (cluster.describe(cluster.leader(), "w").summary().status().ended()) {
           break;
         }
-        cluster.runtime.pass(next);
+        cluster.runtime.pass(cluster.runtime.nextAlarmMs());
         continue;
       }
       cluster.commit(1);

@@ -130,6 +130,7 @@ class HostileCodeTest {
                               throw new UnreadableMessageException();
                             })
                         .withTimeout(Duration.ofHours(1))
+                        .withRetry(RetryPolicy.NONE)
                         .call();
                   } catch (SideEffectFailedException failed) {
                     context.now();

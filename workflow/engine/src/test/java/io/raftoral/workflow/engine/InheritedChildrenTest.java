@@ -111,8 +111,7 @@ class InheritedChildrenTest extends Scenarios {
     assertThat(testCluster.describe(1, "closed").summary().status()).isEqualTo(RunStatus.RUNNING);
     signalTo("w", "end").accept(testCluster);
     testCluster.settle();
-    assertThat(testCluster.describe(1, "closed").summary().status())
-        .isEqualTo(RunStatus.TERMINATED);
+    assertThat(testCluster.describe(1, "closed").summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(testCluster.describe(1, "free").summary().status()).isEqualTo(RunStatus.RUNNING);
   }
 

@@ -7,6 +7,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.RunStatus;
@@ -153,6 +154,7 @@ class MisbehaviourTest {
                     context
                         .sideEffect("e", String.class, effect -> context.now().toString())
                         .withTimeout(Duration.ofHours(1))
+                        .withRetry(RetryPolicy.NONE)
                         .call()));
 
     assertThat(run.failureType()).isEqualTo("io.raftoral.workflow.SideEffectFailedException");

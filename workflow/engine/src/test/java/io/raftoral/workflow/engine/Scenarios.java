@@ -70,7 +70,10 @@ abstract class Scenarios {
    * shared}, every node owns workflows.
    */
   final TestCluster announced(boolean shared, WorkflowType<?, ?> type) {
-    TestCluster testCluster = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
+    TestCluster testCluster =
+        shared
+            ? TestCluster.shared(3, SingleAttempts.of(type))
+            : TestCluster.of(3, SingleAttempts.of(type));
     cluster.set(testCluster);
     testCluster.elect(1);
     testCluster.settle();

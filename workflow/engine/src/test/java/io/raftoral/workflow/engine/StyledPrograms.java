@@ -136,7 +136,7 @@ final class StyledPrograms {
     @SideEffect(timeout = "1h")
     void cancel(String booking) {}
 
-    @SideEffect(timeout = "1h")
+    @SideEffect(timeout = "1h", notOn = IllegalStateException.class)
     private String flight(String city) {
       throw new IllegalStateException(city + " is full");
     }
@@ -188,6 +188,7 @@ final class StyledPrograms {
                       throw new IllegalStateException(cities.getLast() + " is full");
                     })
                 .withTimeout(Duration.ofHours(1))
+                .notOn(List.of(IllegalStateException.class))
                 .call();
           });
     } catch (io.raftoral.workflow.SideEffectFailedException full) {
