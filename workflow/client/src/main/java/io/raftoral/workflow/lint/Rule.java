@@ -112,7 +112,7 @@ public enum Rule {
   LOCK(
       "lock",
       Severity.WARNING,
-      "a workflow has one thread, and a lock held across a durable operation stays locked until the operation is committed",
+      "branches and handlers take turns anyway, and a lock that is held across a step or wait can make the run hang",
       "remove it, or move the code that needs the lock into a @SideEffect method"),
   /** Using reflection. */
   REFLECTION(

@@ -20,6 +20,9 @@ final class AliasFrame {
   /** The number of locks that are held, including those of callers. */
   int locks;
 
+  /** The locks that are held on every path, in the order of acquisition. Only in exact traces. */
+  final List<StateEvent.Target> heldLocks = new ArrayList<>();
+
   /** Whether the current handler may have changed the run's state. */
   boolean hasAssigned;
 
@@ -35,6 +38,7 @@ final class AliasFrame {
   AliasFrame withEmptyStack() {
     AliasFrame copy = new AliasFrame();
     copy.merge(this);
+    copy.heldLocks.addAll(heldLocks);
     return copy;
   }
 
@@ -45,6 +49,7 @@ final class AliasFrame {
     }
     other.locals.forEach((slot, value) -> locals.merge(slot, value, Aliases::or));
     locks = Math.max(locks, other.locks);
+    heldLocks.retainAll(other.heldLocks);
     hasAssigned |= other.hasAssigned;
     unrecorded.addAll(other.unrecorded);
     return this;

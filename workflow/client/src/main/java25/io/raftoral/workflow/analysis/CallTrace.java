@@ -95,6 +95,8 @@ record CallTrace(
     for (Declared each : implementations(declared)) {
       results.add(trace.visit(each, operands, caller.context(), caller.frame()));
     }
+    trace.hasUnknownSteps |=
+        results.isEmpty() && caller.context().isWorkflowCode() && mayCreateSteps(declared);
     Aliases result =
         results.isEmpty()
             ? withoutGuesses(callLibrary()).or(Aliases.union(operands).loads())
@@ -114,6 +116,14 @@ record CallTrace(
               receiver(), argumentAliases.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
     }
     return result;
+  }
+
+  /** Whether a call that is not traced may create side effects through the plain API. */
+  private boolean mayCreateSteps(@Nullable Declared declared) {
+    return declared != null
+            && declared.method().flags().has(AccessFlag.ABSTRACT)
+            && trace.isApplication(ClassIndex.name(declared.owner()))
+        || !owner.startsWith("io/raftoral/") && descriptor.contains(API + "WorkflowContext;");
   }
 
   /** In an exact trace, only the accessors of JDK collections pass on parts of their receiver. */
@@ -154,13 +164,6 @@ record CallTrace(
         effect,
         hasUndeclaredTimeout(effect.method(), options),
         caller.context().role() == Role.UPDATE);
-    ClassModel workflow = trace.workflow.isEmpty() ? null : trace.index.find(trace.workflow);
-    if (workflow != null
-        && options.elements().isEmpty()
-        && Annotated.effectDefaults(lineage) == null
-        && Annotated.effectDefaults(trace.index.lineage(workflow)) != null) {
-      caller.emit(Kind.EFFECT_WITHOUT_DEFAULTS, Target.NONE, shown());
-    }
   }
 
   private static boolean hasUndeclaredTimeout(MethodModel effect, Annotation options) {
@@ -177,6 +180,9 @@ record CallTrace(
 
   private void callSideEffect(Declared declared) {
     caller.emit(Kind.EFFECT, Target.NONE, shown());
+    if (caller.context().isWorkflowCode()) {
+      trace.calledEffects.add(declared);
+    }
     if (trace.isExact && caller.context().isWorkflowCode()) {
       addAnnotatedStep(declared);
     }
@@ -293,16 +299,15 @@ record CallTrace(
         emitStep(Kind.COMPUTE, Failure.WRAPPED);
         callFunctions(context.as(Role.BODY), Aliases.NONE);
       }
-      case "sideEffect", "Effect.withVerify", "Effect.withNoOp" ->
-          callFunctions(context.as(Role.BODY), Aliases.NONE);
+      case "sideEffect", "Effect.withVerify", "Effect.withNoOp" -> {
+        trace.hasUnknownSteps = true;
+        callFunctions(context.as(Role.BODY), Aliases.NONE);
+      }
       case "shielded", "Saga.compensateWith" -> {
         trace.registersCompensation |= name.equals("compensateWith");
         trace.steps.shielded(this::callLibrary);
       }
-      case "saga" -> {
-        trace.sagas++;
-        return null;
-      }
+
       case "now" -> {
         if (trace.isExact && context.inCondition()) {
           caller.emit(Kind.CLOCK_IN_CONDITION, Target.NONE, shown());
@@ -336,7 +341,7 @@ record CallTrace(
   }
 
   private Aliases callLibrary() {
-    traceThreads();
+    traceLocks();
     trace.firstStep.onLibraryCall(owner, name);
     Aliases receiver = receiver();
     Aliases argumentAliases = Aliases.union(arguments());
@@ -417,13 +422,16 @@ record CallTrace(
     }
   }
 
-  private void traceThreads() {
-    if (owner.startsWith("java/util/concurrent/locks/")) {
-      caller.frame().locks +=
-          name.matches("lock|lockInterruptibly|tryLock") ? 1 : name.equals("unlock") ? -1 : 0;
+  private void traceLocks() {
+    if (!owner.startsWith("java/util/concurrent/locks/")) {
+      return;
     }
-    if (caller.context().isWorkflowCode() && ThreadCalls.contains(owner, name, descriptor)) {
-      caller.emit(Kind.THREAD, Target.NONE, shown());
+    caller.frame().locks +=
+        name.matches("lock|lockInterruptibly|tryLock") ? 1 : name.equals("unlock") ? -1 : 0;
+    if (name.matches("lock|lockInterruptibly") && !owner.endsWith("ReadLock")) {
+      caller.lock(receiver());
+    } else if (name.equals("unlock")) {
+      caller.unlock();
     }
   }
 
@@ -431,12 +439,12 @@ record CallTrace(
    * Traces the functions among the arguments, which the callee may call, and returns their results.
    */
   private Aliases callFunctions(Context context, Aliases parameter) {
-    int start = trace.order.position();
+
     boolean beforeFirstStep = trace.firstStep.isPending();
     Aliases results = callFunctions(Aliases.union(arguments()), context, parameter);
     // A stream may map its elements to branches, and collect them in a list that is not tracked.
     callFunctions(results, context, Aliases.NONE);
-    trace.order.onRepeated(start);
+
     if (beforeFirstStep) {
       trace.firstStep.discard();
     }

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The point in a workflow's code at which it has registered its handlers and initialized the state
- * that they use. A signal or update that is sent with the start is handled at that point. In this
- * class, code <em>yields</em> when it calls a side effect, waits or forks.
+ * that they use. A stored edition 1 run handles the signals and updates of its start at that point,
+ * so the results must never change. In this class, code <em>yields</em> when it calls a side
+ * effect, waits or forks.
  *
  * @param end the kind of the last initialization step
  * @param name the variable, field or handler of that step; otherwise empty
@@ -43,7 +44,8 @@ public record Initialization(
     REGISTRATION
   }
 
-  public static Initialization of(StateTrace trace, StateRules rules) {
+  static Initialization of(StateTrace trace) {
+    StateRules rules = new StateRules(trace);
     Set<String> handlers =
         rules
             .select(each -> each.context().isHandler())

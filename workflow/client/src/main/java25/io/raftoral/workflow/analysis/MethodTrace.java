@@ -72,17 +72,15 @@ final class MethodTrace {
   private final List<ExceptionCatch> catches = new ArrayList<>();
   private final Set<Label> labelsBeforeFirstStep = new HashSet<>();
   private final Map<Label, Map<Integer, Aliases>> localsAtLabels = new HashMap<>();
-  private final Map<Label, Progress> progressAtLabels = new HashMap<>();
+
   private final AliasFrame exit = new AliasFrame();
+  private final List<Target> heldAtExit = new ArrayList<>();
   private AliasFrame frame = new AliasFrame();
   private Aliases result = Aliases.NONE;
   private boolean reachable = true;
   private boolean followsDup;
   private int instruction;
   private int line;
-
-  /** The counters of the trace at a label. */
-  private record Progress(int events, int sagas, int order) {}
 
   MethodTrace(StateTrace trace, Declared method, Context context) {
     this.trace = trace;
@@ -108,6 +106,14 @@ final class MethodTrace {
     }
     int monitor = method.method().flags().has(AccessFlag.SYNCHRONIZED) ? 1 : 0;
     frame.locks = caller.locks + monitor;
+    frame.heldLocks.addAll(caller.heldLocks);
+    heldAtExit.addAll(caller.heldLocks);
+    if (monitor > 0) {
+      lock(
+          ClassIndex.isStatic(method.method())
+              ? Aliases.of(new Aliases.Setting())
+              : frame.locals.getOrDefault(0, Aliases.NONE));
+    }
     frame.hasAssigned = caller.hasAssigned;
     frame.unrecorded.addAll(caller.unrecorded);
     for (CodeElement element : method.method().code().orElseThrow()) {
@@ -121,31 +127,8 @@ final class MethodTrace {
     caller.hasAssigned |= exit.hasAssigned;
     caller.unrecorded.clear();
     caller.unrecorded.addAll(exit.unrecorded);
-    if (context.role() == Role.MAIN) {
-      catches.forEach(this::recordIfWaiting);
-    }
+    caller.heldLocks.retainAll(heldAtExit);
     return result;
-  }
-
-  private void recordIfWaiting(ExceptionCatch caught) {
-    // The compiler splits a try block at each return, break and continue.
-    ExceptionCatch first =
-        catches.stream()
-            .filter(each -> each.handler().equals(caught.handler()))
-            .findFirst()
-            .orElseThrow();
-    Progress start = progressAtLabels.get(first.tryStart());
-    Progress end = progressAtLabels.get(caught.tryEnd());
-    if (caught.catchType().isEmpty() || start == null || end == null || start.events > end.events) {
-      return;
-    }
-    String exception = caught.catchType().get().asInternalName().replace('/', '.');
-    List<StateEvent> block = trace.events.subList(start.events, end.events);
-    if (start.sagas < end.sagas) {
-      trace.caughtWaits.add(new CaughtWait(exception, false));
-    } else if (block.stream().anyMatch(each -> each.kind() == Kind.WAIT)) {
-      trace.caughtWaits.add(CaughtWait.of(exception, block));
-    }
   }
 
   /** Returns the field access that build-time weaving has replaced, or the element itself. */
@@ -167,11 +150,6 @@ final class MethodTrace {
   }
 
   private void step(CodeElement element) {
-    if (context.role() == Role.MAIN
-        && (element instanceof InvokeInstruction
-            || element instanceof FieldInstruction field && field.opcode() == Opcode.PUTFIELD)) {
-      trace.order.onInstruction(ClassIndex.name(method.owner()), line);
-    }
     switch (element) {
       case ExceptionCatch caught -> catches.add(caught);
       case LineNumber number -> line = number.line();
@@ -213,8 +191,14 @@ final class MethodTrace {
       case InvokeInstruction call -> invoke(call);
       case InvokeDynamicInstruction dynamic -> link(dynamic);
       case MonitorInstruction monitor -> {
-        frame.pop();
-        frame.locks += monitor.opcode() == Opcode.MONITORENTER ? 1 : -1;
+        Aliases object = frame.pop();
+        if (monitor.opcode() == Opcode.MONITORENTER) {
+          frame.locks++;
+          lock(object);
+        } else {
+          frame.locks--;
+          unlock();
+        }
       }
       case BranchInstruction branch -> branch(branch);
       case LookupSwitchInstruction choice -> traceSwitch(choice.cases(), choice.defaultTarget());
@@ -222,6 +206,7 @@ final class MethodTrace {
       case ReturnInstruction returned -> {
         result = result.or(frame.pop(returned.typeKind()));
         exit.merge(frame);
+        heldAtExit.retainAll(frame.heldLocks);
         reachable = false;
       }
       case ThrowInstruction _ -> throwException(frame.pop());
@@ -230,8 +215,6 @@ final class MethodTrace {
   }
 
   private void enterLabel(Label label) {
-    progressAtLabels.put(
-        label, new Progress(trace.events.size(), trace.sagas, trace.order.position()));
     if (trace.firstStep.isPending()) {
       labelsBeforeFirstStep.add(label);
     }
@@ -268,10 +251,6 @@ final class MethodTrace {
   }
 
   private void jump(Label target) {
-    Progress loopStart = progressAtLabels.get(target);
-    if (loopStart != null) {
-      trace.order.onRepeated(loopStart.order);
-    }
     // A loop is traced once, so an array that a variable carries into the next iteration is lost.
     localsAtLabels
         .getOrDefault(target, Map.of())
@@ -650,13 +629,33 @@ final class MethodTrace {
     }
   }
 
+  /** Records that the code acquires a lock. The workflow object has no aliases. */
+  void lock(Aliases object) {
+    if (trace.isExact) {
+      List<Aliases.Part> parts = object.only(Aliases.Part.class);
+      Target lock =
+          !parts.isEmpty()
+              ? parts.getFirst().target()
+              : new Target(Storage.LOCAL, object.all().isEmpty() ? "this" : "shared");
+      emit(Kind.LOCK, lock, "");
+      frame.heldLocks.add(lock);
+    }
+  }
+
+  /** Locks are almost always released in reverse order. */
+  void unlock() {
+    if (!frame.heldLocks.isEmpty()) {
+      frame.heldLocks.removeLast();
+    }
+  }
+
   void emit(Kind kind, Target target, String what) {
     StateEvent event = new StateEvent(kind, target, context, method, line, what);
     trace.events.add(event);
     trace.constructorNeedsRun |=
         context.role() == Role.CONSTRUCTOR
             && (event.yields() || kind == Kind.REASSIGN && target.storage() == Storage.COLLECTION);
-    trace.order.onEvent(event, trace.mutableFields.contains(target));
+
     trace.firstStep.onEvent(event);
     if (isInExactBody() && (event.assigns() || kind == Kind.MUTATE && trace.isOwned(target))) {
       trace.effectWrites.put(event, trace.currentEffect == null ? method : trace.currentEffect);
@@ -672,8 +671,8 @@ final class MethodTrace {
     if (frame.locks > 0) {
       trace.eventsUnderLock.add(event);
     }
-    if (event.yields() && frame.locks > 0) {
-      emit(Kind.YIELD_WITH_LOCK, target, what);
+    if (letsOthersRun(event)) {
+      frame.heldLocks.forEach(lock -> emit(Kind.YIELD_WITH_LOCK, lock, what));
     }
   }
 }

@@ -65,16 +65,10 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
 
   /**
    * The code that objects of a loaded class may run. {@code host} is the class that contains it.
-   * For the lint, which must not report new errors in builds that run under a coverage agent.
    */
   public static List<PlainCode> of(ClassIndex index, ClassModel host, Class<?> code) {
-    return of(index, host, code, false);
-  }
-
-  /** See {@link MarkerScanner#lambdaCandidates} for {@code usesLines}. */
-  static List<PlainCode> of(ClassIndex index, ClassModel host, Class<?> code, boolean usesLines) {
     return code.isHidden()
-        ? MarkerScanner.lambdaCandidates(host, code, usesLines).stream()
+        ? MarkerScanner.lambdaCandidates(host, code).stream()
             .flatMap(each -> Stream.ofNullable(of(index, each, "")))
             .toList()
         : in(index, host);

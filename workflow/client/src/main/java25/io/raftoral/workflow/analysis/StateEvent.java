@@ -33,16 +33,12 @@ public record StateEvent(
     WAIT,
     FORK,
     COMPUTE,
+    /** Acquires the target as a lock. Only in exact traces. */
+    LOCK,
+    /** Lets other code run while it certainly holds the target's lock. Only in exact traces. */
     YIELD_WITH_LOCK,
-    /** Uses a thread of its own, or waits for one. */
-    THREAD,
     /** Reads the time in the condition of a wait. Only in exact traces. */
     CLOCK_IN_CONDITION,
-    /**
-     * Calls a side effect without options, although the workflow class has defaults. Only in exact
-     * traces.
-     */
-    EFFECT_WITHOUT_DEFAULTS,
     THROW_AFTER_ASSIGNMENT,
     CONTINUE_AS_NEW,
     HANDLERS_FINISHED

@@ -13,15 +13,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Searches the events of a {@link StateTrace} for unrecorded mutations, and for code whose behavior
- * depends on the scheduler.
- *
- * <p>Under the {@code THREADS} scheduler, each branch has its own thread, sees a snapshot of the
- * variables taken at the fork, and cannot assign its parent's variables. Under {@code COOPERATIVE},
- * branches take turns and see current values.
+ * Searches the events of a {@link StateTrace} for unrecorded mutations and conflicting accesses.
  */
 public final class StateRules {
   private final StateTrace trace;
@@ -58,109 +52,32 @@ public final class StateRules {
     return unrecorded.reversed();
   }
 
-  /** See {@link CodeAnalysis#threadsReason}. */
-  public @Nullable String threadsReason() {
-    return threadDependences()
-        .map(each -> describeDependence(each) + " in " + each.where())
-        .findFirst()
-        .orElse(trace.isComplete() ? null : "its code could not be analyzed completely");
-  }
-
-  public static String describeDependence(StateEvent event) {
-    return switch (event.kind()) {
-      case READ ->
-          "a branch reads variable " + event.target().name() + ", which a handler assigns,";
-      case COMPUTE -> "a branch calls " + event.what();
-      case YIELD_WITH_LOCK -> "a lock is held during " + event.what();
-      default -> "the code calls " + event.what();
-    };
-  }
-
   public boolean isInBranch(StateEvent event) {
     return hasForks && event.context().role() == Role.BRANCH;
   }
 
-  /** Returns the events whose behavior cooperative scheduling would change. */
-  public Stream<StateEvent> threadDependences() {
-    Stream<StateEvent> others =
-        select(
-            each ->
-                hasForks && each.is(Kind.COMPUTE, Role.BRANCH)
-                    || (hasForks || trace.hasHandlers)
-                        && (each.kind() == Kind.YIELD_WITH_LOCK || each.kind() == Kind.THREAD));
-    // Code that awaits a variable in a branch expects its current value: a snapshot never changes.
-    Set<Target> awaited =
-        targets(each -> each.is(Kind.READ, Role.BRANCH) && each.context().inCondition());
-    awaited.remove(Target.UNNAMED);
-    // The same holds for the variables that a handler assigns together with it.
-    Set<Context> handlers =
-        select(
-                each ->
-                    each.assigns()
-                        && each.context().isHandler()
-                        && each.target().isReplicated()
-                        && awaited.contains(each.target()))
-            .map(StateEvent::context)
-            .collect(Collectors.toSet());
-    Set<Target> expectedCurrent =
-        targets(each -> each.assigns() && handlers.contains(each.context()));
-    expectedCurrent.remove(Target.UNNAMED);
-    Set<StateEvent> failingForkEvents = eventsOfAssigningForks();
-    return Stream.concat(
-        snapshotReads()
-            .filter(each -> !failingForkEvents.contains(each))
-            .filter(
-                each -> !each.context().inCondition() && !expectedCurrent.contains(each.target())),
-        others);
-  }
-
-  /**
-   * Returns the reads for which a branch with its own thread sees a snapshot. A branch that also
-   * assigns the variable cannot depend on that, because its assignment would throw.
-   */
-  public Stream<StateEvent> snapshotReads() {
-    Set<Target> assignedByHandlers =
-        targets(
-            each -> each.assigns() && each.context().isHandler() && each.target().isReplicated());
-    assignedByHandlers.removeAll(
-        targets(
-            each ->
-                each.assigns()
-                    && each.context().role() == Role.BRANCH
-                    && !each.target().equals(Target.UNNAMED)));
+  /** Returns the yields at which the code holds a lock that other code of the run then needs. */
+  public Stream<StateEvent> blockingYields() {
     return select(
-        each ->
-            hasForks
-                && each.is(Kind.READ, Role.BRANCH)
-                && each.target().isReplicated()
-                && (assignedByHandlers.contains(each.target())
-                    || assignedByHandlers.contains(Target.UNNAMED)
-                    || each.target().equals(Target.UNNAMED) && !assignedByHandlers.isEmpty()));
+        held ->
+            held.kind() == Kind.YIELD_WITH_LOCK
+                && select(each -> each.kind() == Kind.LOCK && each.target().equals(held.target()))
+                    .anyMatch(each -> mayRunDuring(held, each)));
   }
 
-  /** Returns the assignments that throw if branches have their own threads. */
-  public Stream<StateEvent> assignmentsInBranches() {
-    Set<Target> ownedByBranches = targets(each -> each.is(Kind.DECLARE, Role.BRANCH));
-    return select(
-        each ->
-            isInBranch(each)
-                && each.assigns()
-                && each.target().isReplicated()
-                && !ownedByBranches.contains(each.target()));
-  }
-
-  /** Returns the events that occur only in forks that throw if branches have their own threads. */
-  private Set<StateEvent> eventsOfAssigningForks() {
-    List<StateEvent> assignments =
-        assignmentsInBranches().filter(each -> !each.target().equals(Target.UNNAMED)).toList();
-    Set<StateEvent> failingForkEvents = new HashSet<>();
-    Set<StateEvent> workingForkEvents = new HashSet<>();
-    for (Set<StateEvent> fork : trace.forks) {
-      (assignments.stream().anyMatch(fork::contains) ? failingForkEvents : workingForkEvents)
-          .addAll(fork);
+  private boolean mayRunDuring(StateEvent held, StateEvent other) {
+    if (held.context().isHandler() || other.context().isHandler()) {
+      return true;
     }
-    failingForkEvents.removeAll(workingForkEvents);
-    return failingForkEvents;
+    if (other.context().role() != Role.BRANCH) {
+      return false;
+    }
+    if (held.context().role() == Role.MAIN) {
+      return held.what().matches(".*[.](all|any|race)[(][)]");
+    }
+    String method = held.in().key();
+    return !(trace.singleBranches.contains(method) && other.in().key().equals(method))
+        && trace.forks.stream().anyMatch(fork -> fork.contains(held) && fork.contains(other));
   }
 
   /**

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists what a workflow's code does to its state, in source order and with calls inlined. Unlike
  * the lint, it also enters queries and the bodies of side effects, and it ignores lint settings,
- * because its result decides how runs are executed.
+ * because its result decides how queries and stored runs are executed.
  */
 public final class StateTrace {
   private static final int MAX_VISITS = 20_000;
@@ -75,11 +75,14 @@ public final class StateTrace {
    */
   public final Set<Target> objectsOfMainCode = new HashSet<>();
 
-  CodeOrder order = new CodeOrder();
-  final Set<CaughtWait> caughtWaits = new HashSet<>();
+  /** The annotated side effects that workflow code calls. */
+  public final Set<Declared> calledEffects = new LinkedHashSet<>();
 
-  /** The number of sagas that were traced so far. */
-  int sagas;
+  /** Whether workflow code creates side effects through the plain API, or calls code that may. */
+  public boolean hasUnknownSteps;
+
+  /** The keys of the methods that the trace has entered. */
+  public final Set<String> tracedMethods = new HashSet<>();
 
   final FirstStep firstStep = new FirstStep();
   final ConstantArrays arrays = new ConstantArrays();
@@ -93,8 +96,8 @@ public final class StateTrace {
 
   /**
    * Whether this trace also sees bridged handlers, fields that were woven at build time, and the
-   * application's own loggers. Other traces must not, because they choose schedulers and reject
-   * code.
+   * application's own loggers. Other traces must not, because they decide how stored runs continue,
+   * and reject code.
    */
   boolean isForQueries;
 
@@ -135,9 +138,9 @@ public final class StateTrace {
   private final Map<String, Boolean> applicationClasses = new HashMap<>();
   private final Map<Call, Aliases> callsWithoutEvents = new HashMap<>();
   private final Set<Call> activeCalls = new HashSet<>();
-  private final Set<Call> recursiveCalls = new HashSet<>();
+
   final Set<String> entryClasses = new HashSet<>();
-  private final Set<String> tracedMethods = new HashSet<>();
+
   private int visits;
   private int endOfLastFork;
   private boolean complete = true;
@@ -158,7 +161,8 @@ public final class StateTrace {
     return new StateTrace(index, ClassIndex.name(model), application, isExact).traceClass(model);
   }
 
-  static StateTrace forQueries(ClassIndex index, ClassModel model, Predicate<String> application) {
+  public static StateTrace forQueries(
+      ClassIndex index, ClassModel model, Predicate<String> application) {
     StateTrace trace = new StateTrace(index, ClassIndex.name(model), application, false);
     trace.isForQueries = true;
     return trace.traceClass(model);
@@ -222,8 +226,9 @@ public final class StateTrace {
     try {
       for (int i = 0; i < PASSES; i++) {
         events.clear();
-        order = new CodeOrder();
-        caughtWaits.clear();
+
+        calledEffects.clear();
+        hasUnknownSteps = false;
         forks.clear();
         effectWrites.clear();
         endOfLastFork = 0;
@@ -307,7 +312,6 @@ public final class StateTrace {
         || activeCalls.contains(recursion)) {
       if (cachedResult == null) {
         arguments.forEach(arrays::escape);
-        recursiveCalls.add(recursion);
       }
       return cachedResult == null ? Aliases.NONE : cachedResult;
     }
@@ -318,14 +322,12 @@ public final class StateTrace {
     int eventsBefore = events.size();
     int locksBefore = caller.locks;
     int stepsBefore = steps.count();
-    int start = order.position();
+
     activeCalls.add(recursion);
     tracedMethods.add(call.method);
     Aliases result = new MethodTrace(this, method, context).run(arguments, caller);
     activeCalls.remove(recursion);
-    if (recursiveCalls.remove(recursion)) {
-      order.onRepeated(start);
-    }
+
     if (events.size() == eventsBefore
         && caller.locks == locksBefore
         && (!isExact || steps.count() == stepsBefore)) {
@@ -343,7 +345,7 @@ public final class StateTrace {
   }
 
   /** Whether all reachable code was traced. */
-  boolean isComplete() {
+  public boolean isComplete() {
     return complete;
   }
 

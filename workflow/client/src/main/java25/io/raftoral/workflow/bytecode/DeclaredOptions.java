@@ -31,6 +31,12 @@ public final class DeclaredOptions {
     return has("timeout") || has("totalTimeout") || has("heartbeatTimeout");
   }
 
+  /** Whether the side effect is at-least-once, and states no retry policy. */
+  public boolean isAtLeastOnceWithoutRetry() {
+    return Annotated.constant(options, "delivery", "AT_LEAST_ONCE").equals("AT_LEAST_ONCE")
+        && options.elements().stream().noneMatch(each -> each.name().equalsString("retry"));
+  }
+
   /** Returns the error message for a side effect without a time limit. */
   public String missingTimeLimit() {
     String owner = ClassIndex.name(effect.owner()).replaceAll(".*[/$]", "");

@@ -104,7 +104,7 @@ public final class MarkerScanner {
 
   private SortedMap<String, Integer> scan(Class<?> type, Consumer<MethodModel> visitor) {
     if (type.isHidden()) {
-      load(root).ifPresent(host -> lambdaCandidates(host, type, true).forEach(this::visitHandles));
+      load(root).ifPresent(host -> lambdaCandidates(host, type).forEach(this::visitHandles));
     } else {
       visitClass(root);
     }
@@ -118,21 +118,15 @@ public final class MarkerScanner {
   /**
    * Returns the instruction that created the lambda or, if that is unknown, all instructions in its
    * class that create workflow code.
-   *
-   * @param usesLines whether to identify the lambda even if an agent has instrumented its class
    */
-  public static List<InvokeDynamicInstruction> lambdaCandidates(
-      ClassModel host, Class<?> lambda, boolean usesLines) {
+  public static List<InvokeDynamicInstruction> lambdaCandidates(ClassModel host, Class<?> lambda) {
     for (LambdaSites.Call call : LambdaSites.calls(lambda)) {
       for (MethodModel method : host.methods()) {
         boolean isCaller =
             method.methodName().equalsString(call.method())
                 && method.methodType().equalsString(call.descriptor());
         InvokeDynamicInstruction argument =
-            isCaller
-                ? lambdaArgument(
-                    method, usesLines ? compiledIndex(method, call) : call.bytecodeIndex())
-                : null;
+            isCaller ? lambdaArgument(method, compiledIndex(method, call)) : null;
         if (argument != null) {
           return List.of(argument);
         }

@@ -6,7 +6,6 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Build;
@@ -83,32 +82,6 @@ class MarkerScannerTest {
           .as("%d inserted bytes", shift)
           .map(type -> MarkerScanner.markers(((WorkflowType<?, ?>) type).code()).toString())
           .containsExactly("{a=1}", "{b=1}");
-    }
-  }
-
-  public static class OneNeedsThreads implements Supplier<List<WorkflowType<?, ?>>> {
-    @Override
-    public List<WorkflowType<?, ?>> get() {
-      return List.of(
-          WorkflowType.of("a", 1, String.class, Object.class, (run, _) -> fork(run)),
-          WorkflowType.of("b", 1, String.class, Object.class, (_, input) -> input));
-    }
-
-    private static Object fork(WorkflowContext run) {
-      synchronized (OneNeedsThreads.class) {
-        return run.all(List.<Callable<Integer>>of(() -> 1, () -> 2));
-      }
-    }
-  }
-
-  /** Edition 1 code can depend on the scheduler that 0.7.0 chose for it. */
-  @Test
-  void underAnAgentAllLambdasOfAClassKeepThreadsIfOneNeedsThem() throws Exception {
-    for (int shift = 0; shift < 32; shift++) {
-      assertThat((List<?>) instrumented(OneNeedsThreads.class, shift).get())
-          .as("%d inserted bytes", shift)
-          .map(type -> CodeAnalysis.of((WorkflowType<?, ?>) type).threadsReason() != null)
-          .containsExactly(true, shift > 0);
     }
   }
 

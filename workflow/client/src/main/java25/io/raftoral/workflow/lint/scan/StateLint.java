@@ -100,6 +100,7 @@ public final class StateLint {
     checkEffectWrites();
     checkSteps();
     checkConditions();
+    checkLocks();
     checkInjection();
     checkUpdatesThatContinue();
     checkRepeatedMessages();
@@ -308,6 +309,15 @@ public final class StateLint {
         exactTrace.events.stream().filter(each -> each.kind() == Kind.CLOCK_IN_CONDITION),
         each -> "the condition of an await reads " + each.what(),
         "a condition is not evaluated again when time passes, so the wait may never end; use Workflow.sleepUntil(end), or Workflow.await(condition, end)");
+  }
+
+  private void checkLocks() {
+    report(
+        Rule.WAIT,
+        new StateRules(exactTrace).blockingYields(),
+        each -> "a lock is held during " + each.what(),
+        "another branch or handler then waits for the lock and never yields, so the run hangs;"
+            + " remove the lock, because they already take turns");
   }
 
   private void checkFirstStep() {
