@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.export.JdbcExporter;
 import java.io.ByteArrayOutputStream;
@@ -70,9 +69,7 @@ class ExportErrorsTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {DataSource.class},
                 (_, _, _) -> connect(isPooled));
-    var echo =
-        WorkflowType.of("echo", 1, String.class, String.class, (_, in) -> in)
-            .withOldRules(OldRules.EDITION_2);
+    var echo = WorkflowType.of("echo", 1, String.class, String.class, (_, in) -> in);
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

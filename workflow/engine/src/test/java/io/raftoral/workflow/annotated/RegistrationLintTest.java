@@ -11,13 +11,8 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Workflows that release 0.1.0 accepted still register, unless the application opts in to stricter
- * checks.
- */
+/** The lint checks a class when it is registered. */
 class RegistrationLintTest {
   interface Bank {
     String charge(String order);
@@ -73,18 +68,17 @@ class RegistrationLintTest {
   }
 
   @Test
-  void newerLintRulesOnlyWarnByDefault() {
+  void aPolicyCanReduceErrorsToWarnings() {
     Bank bank = order -> order;
 
-    assertThat(register(Careless.class, LintPolicy.DEFAULT, bank)).isEqualTo("Careless");
-    assertThat(register(Flowing.class, LintPolicy.DEFAULT)).isEqualTo("Flowing");
+    assertThat(register(Careless.class, LintPolicy.parse("io=warning"), bank))
+        .isEqualTo("Careless");
+    assertThat(register(Flowing.class, LintPolicy.parse("warning"))).isEqualTo("Flowing");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"error", "io=error", "lock=off,io=error"})
-  void newerLintRulesAreErrorsUnderAStrictPolicy(String policy) {
-    assertThatThrownBy(
-            () -> register(Careless.class, LintPolicy.parse(policy), (Bank) order -> order))
+  @Test
+  void aCallOfAServiceInWorkflowCodeIsRejected() {
+    assertThatThrownBy(() -> register(Careless.class, LintPolicy.DEFAULT, (Bank) order -> order))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
             "[io] RegistrationLintTest.Bank.charge() on a constructor argument in")
@@ -92,8 +86,8 @@ class RegistrationLintTest {
   }
 
   @Test
-  void aStreamParameterIsRejectedUnderAStrictPolicy() {
-    assertThatThrownBy(() -> register(Flowing.class, LintPolicy.parse("error")))
+  void aStreamParameterIsRejected() {
+    assertThatThrownBy(() -> register(Flowing.class, LintPolicy.DEFAULT))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
             "the parameter of RegistrationLintTest.Flowing.run cannot be sent as JSON: a Stream is not serializable");

@@ -31,6 +31,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.lint.LintPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -78,7 +79,7 @@ class TypedClientTest {
       return new Receipt(order.item(), paid);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     private int charge(int cents) {
       return bank.charge(cents);
     }
@@ -160,7 +161,7 @@ class TypedClientTest {
       return closed;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     private int pay() {
       return bank.charge(1);
     }
@@ -177,6 +178,8 @@ class TypedClientTest {
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(directory)
+            // The lint would reject the queries that test the run-time checks.
+            .lint(LintPolicy.NONE)
             .register(Basket.class, bank)
             .start()) {
       TypedRun<Basket, @Nullable Void> run = node.client().start(Basket::run, "b");
@@ -456,7 +459,9 @@ class TypedClientTest {
       assertThat(client.start(Parent::run, "p").result(MAX_WAIT))
           .isEqualTo("[Receipt[item=x, paid=6]] a2c");
       assertThat(client.describe("ended").summary().status()).isEqualTo(RunStatus.TERMINATED);
-      assertThat(client.describe("ended-too").summary().status()).isEqualTo(RunStatus.TERMINATED);
+      await()
+          .atMost(MAX_WAIT)
+          .until(() -> client.describe("ended-too").summary().status() == RunStatus.CANCELLED);
       assertThat(client.find(Three.class, "three").<String>result(MAX_WAIT)).isEqualTo("a2c");
       client.find(Parcel.class, "left-open").update(Parcel::close);
       assertThat(client.find(Parcel.class, "left-open").<Integer>result(MAX_WAIT)).isZero();

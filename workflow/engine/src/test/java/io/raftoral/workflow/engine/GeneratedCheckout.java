@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Workflow;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -43,7 +42,8 @@ record GeneratedCheckout(String source) {
       import io.raftoral.workflow.annotation.*;
       import java.util.*;
 
-      @DistributedWorkflow(name = "checkout", scheduling = Scheduling.%s)
+      @DistributedWorkflow(name = "checkout")
+      @SideEffectDefaults(timeout = "1m")
       public class Checkout {
         public enum Speed { FAST, SLOW }
         public record Item(String sku) {}
@@ -92,7 +92,7 @@ record GeneratedCheckout(String source) {
       public class Rules { public static int reminders() { return 2; } }
       """;
 
-  static GeneratedCheckout random(Random random, Scheduling scheduling) {
+  static GeneratedCheckout random(Random random) {
     List<String> steps =
         new ArrayList<>(
             List.of(
@@ -111,7 +111,7 @@ record GeneratedCheckout(String source) {
             .get(random.nextInt(3))
             .formatted("pay(\"seller\");"));
     Collections.shuffle(steps, random);
-    return new GeneratedCheckout(TEMPLATE.formatted(scheduling, String.join("\n    ", steps)));
+    return new GeneratedCheckout(TEMPLATE.formatted(String.join("\n    ", steps)));
   }
 
   /** Compiles the source as Maven does by default, and loads it as a build of its own. */

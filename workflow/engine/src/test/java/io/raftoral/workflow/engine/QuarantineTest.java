@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.wire.Request;
 import java.nio.LongBuffer;
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -44,7 +41,6 @@ class QuarantineTest {
   /** The node and workflow ID of each execution of workflow code. */
   private final List<String> executions = new ArrayList<>();
 
-  private Scheduling scheduling = Scheduling.COOPERATIVE;
   private int crashes;
   private boolean bugIsFixed;
   private boolean serviceIsUp;
@@ -94,13 +90,7 @@ class QuarantineTest {
       cluster.node(id).registered =
           List.of(
               WorkflowType.of(
-                      "w",
-                      1,
-                      String.class,
-                      String.class,
-                      (context, kind) -> run(node, context, kind))
-                  .withOldRules(
-                      scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
+                  "w", 1, String.class, String.class, (context, kind) -> run(node, context, kind)));
     }
     (everyNodeOwns ? cluster.share() : cluster).open().elect(1);
     cluster.settle();
@@ -154,7 +144,10 @@ class QuarantineTest {
   }
 
   private static String effect(WorkflowContext context, Callable<String> body) {
-    return context.sideEffect("call", String.class, _ -> body.call()).call();
+    return context
+        .sideEffect("call", String.class, _ -> body.call())
+        .withTimeout(Duration.ofMinutes(10))
+        .call();
   }
 
   /**
@@ -292,10 +285,8 @@ class QuarantineTest {
     assertThat(quarantinedRunCount()).isZero();
   }
 
-  @ParameterizedTest
-  @EnumSource(Scheduling.class)
-  void handledSignalsDoNotClearAnEffectOfSuspicion(Scheduling chosen) {
-    scheduling = chosen;
+  @Test
+  void handledSignalsDoNotClearAnEffectOfSuspicion() {
     open(1, false);
     start("poison", "handler");
     for (int i = 0; i < 50; i++) {
@@ -314,10 +305,8 @@ class QuarantineTest {
     assertThat(crashes).isEqualTo(3);
   }
 
-  @ParameterizedTest
-  @EnumSource(Scheduling.class)
-  void theEffectsOfASiblingDoNotClearABranchOfSuspicion(Scheduling chosen) {
-    scheduling = chosen;
+  @Test
+  void theEffectsOfASiblingDoNotClearABranchOfSuspicion() {
     open(1, false);
     start("poison", "busy sibling");
     supervise(8_000);

@@ -14,7 +14,6 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.read.EngineViews;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import java.time.Duration;
@@ -63,7 +62,7 @@ class QueueDeadlockTest extends QueueScenarios {
   }
 
   private TestCluster open(QueueLimits limits) {
-    TestCluster testCluster = open(Format.NEWEST, STEPS);
+    TestCluster testCluster = three(STEPS);
     putQueue(testCluster, "q", limits);
     return testCluster;
   }
@@ -204,7 +203,7 @@ class QueueDeadlockTest extends QueueScenarios {
 
   @Test
   void aSideEffectWhoseQueueDoesNotExistIsStuckUntilTheQueueIsCreated() {
-    TestCluster testCluster = open(Format.NEWEST, STEPS);
+    TestCluster testCluster = three(STEPS);
     accepted(testCluster, start("a", "effect", null));
     testCluster.advance(SUSPENDED_MS);
     RunFilter filter = RunFilter.ALL.withStuckFor(Duration.ofSeconds(30));

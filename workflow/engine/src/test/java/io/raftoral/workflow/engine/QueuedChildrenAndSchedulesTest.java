@@ -15,7 +15,6 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import io.raftoral.workflow.wire.Schedule;
@@ -121,37 +120,20 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
 
   /** The cancellation ends the queued parent at once, which terminates the sender. */
   @ParameterizedTest
-  @CsvSource({
-    "EDITION_2, parent, return",
-    "EDITION_2, w, return",
-    "EDITION_2, parent, continue",
-    "EDITION_2, parent, start",
-    "EDITION_2, parent, wait",
-    "THREADS, parent, return"
-  })
-  void aChildThatCancelsItsRequeuedParentEndsOnce(
-      RacingCluster.Rules rules, String target, String next) {
-    TestCluster cluster = cancelRequeuedParent(Format.NEWEST, rules, target, next);
+  @CsvSource({"parent, return", "w, return", "parent, continue", "parent, start", "parent, wait"})
+  void aChildThatCancelsItsRequeuedParentEndsOnce(String target, String next) {
+    TestCluster cluster = cancelRequeuedParent(target, next);
 
     assertThat(cluster.engine(1).status().openRuns()).isZero();
     assertThat(cluster.engine(1).views().list(RunFilter.ALL).runs()).isEmpty();
   }
 
-  @Test
-  void aChildThatEndedTwiceInAnOlderFormatExpires() {
-    TestCluster cluster =
-        cancelRequeuedParent(Format.SEVENTH, RacingCluster.Rules.EDITION_2, "parent", "return");
-
-    assertThat(cluster.engine(1).views().list(RunFilter.ALL).runs()).isEmpty();
-  }
-
   /** Lets a child cancel {@code target} and do {@code next}, and the retention period pass. */
-  private static TestCluster cancelRequeuedParent(
-      int format, RacingCluster.Rules rules, String target, String next) {
+  private static TestCluster cancelRequeuedParent(String target, String next) {
     WorkflowType<String, String> idle =
-        rules.type("idle", (context, _) -> context.receive("never", String.class));
+        RacingCluster.type("idle", (context, _) -> context.receive("never", String.class));
     WorkflowType<String, String> child =
-        rules.type(
+        RacingCluster.type(
             "child",
             (context, _) -> {
               context.cancel(target, context.receive("go", String.class));
@@ -163,9 +145,10 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
               };
             });
     WorkflowType<String, String> parent =
-        rules.type("parent", (context, _) -> context.startChild(child, "child", "").result());
+        RacingCluster.type(
+            "parent", (context, _) -> context.startChild(child, "child", "").result());
     WorkflowType<String, String> root =
-        rules.type(
+        RacingCluster.type(
             (context, _) -> {
               context.startChild(parent, "parent", "", QueueEntry.in(QUEUE));
               context.sleep(Duration.ofSeconds(1));
@@ -173,7 +156,7 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
             });
     TestCluster cluster =
         TestCluster.unopened(1, config -> config.withRetentionMs(2_000), root, parent, child, idle);
-    cluster.node(1).format = format;
+
     cluster.open().elect(1);
     cluster.settle();
     cluster.announceAll();

@@ -56,6 +56,7 @@ public final class QueuesMeasurement {
           (context, customer) ->
               context
                   .sideEffect("charge", String.class, _ -> "")
+                  .withTimeout(Duration.ofMinutes(10))
                   .withLimit(QueueEntry.in("q").withKey(customer))
                   .call());
 

@@ -683,21 +683,4 @@ class QueuesTest extends Scenarios {
     assertThat(startedIds).hasSize(1_300);
     assertReplicasAgree(testCluster);
   }
-
-  @Test
-  void queuesAreRefusedWhileAMemberRunsAnOlderRelease() {
-    TestCluster testCluster = three(type((context, input) -> input));
-    assertRefused(
-        testCluster,
-        new Request.PutQueue(QUEUE, QueueLimits.NONE, false, "r"),
-        RefusedException.Code.UNAVAILABLE);
-    assertRefused(
-        testCluster, start("w", QueueEntry.in(QUEUE), "in", 1), RefusedException.Code.UNAVAILABLE);
-    for (Kind kind : Kind.values()) {
-      assertRefused(
-          testCluster,
-          new Request.ChangeQueue(QUEUE, kind, "r"),
-          RefusedException.Code.UNAVAILABLE);
-    }
-  }
 }

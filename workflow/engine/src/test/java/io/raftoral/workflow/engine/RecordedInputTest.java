@@ -12,10 +12,10 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.lint.LintPolicy;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ class RecordedInputTest {
         case "long" -> text("\u20ac".repeat(50_000));
         case "controls" -> text("\u0001".repeat(5_000));
         case "ring" -> any(new Ring());
-        case "mutated" -> take(new ArrayList<>(List.of("a", "b")));
+
         case "once" -> once("x");
         case "flaky" -> flaky("x");
         case "branch" -> Workflow.all(List.of(() -> once("left"), () -> once("right")));
@@ -53,35 +53,30 @@ class RecordedInputTest {
       return "done";
     }
 
-    @SideEffect(recordInput = true)
+    @SideEffect(timeout = "10m", recordInput = true)
     void charge(Card card) {}
 
-    @SideEffect(recordInput = true)
+    @SideEffect(timeout = "10m", recordInput = true)
     void transfer(String from, int cents, String note) {}
 
-    @SideEffect(recordInput = true)
+    @SideEffect(timeout = "10m", recordInput = true)
     void ping() {}
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void login(String password) {}
 
-    @SideEffect(recordInput = true)
+    @SideEffect(timeout = "10m", recordInput = true)
     void text(String text) {}
 
-    @SideEffect(recordInput = true)
+    @SideEffect(timeout = "10m", recordInput = true)
     void any(Object value) {}
 
-    @SideEffect(recordInput = true)
-    void take(List<String> values) {
-      values.clear();
-    }
-
-    @SideEffect(recordInput = true, delivery = Delivery.AT_MOST_ONCE)
+    @SideEffect(timeout = "10m", recordInput = true, delivery = Delivery.AT_MOST_ONCE)
     String once(String what) {
       return what;
     }
 
-    @SideEffect(recordInput = true, retry = @Retry(attempts = 2, backoff = "10ms"))
+    @SideEffect(timeout = "10m", recordInput = true, retry = @Retry(attempts = 2, backoff = "10ms"))
     void flaky(String what) {
       if (Workflow.attempt() == 1) {
         throw new IllegalStateException("busy");
@@ -122,12 +117,9 @@ class RecordedInputTest {
   }
 
   @Test
-  void inputIsNotRecordedWhenDisabledOrUnsupported() {
+  void inputIsNotRecordedWhenDisabledOrAbsent() {
     assertThat(inputs("none")).containsExactly("");
     assertThat(inputs("secret")).containsExactly("");
-    TestCluster upgrading = cluster();
-    upgrading.node(3).format = Format.SECOND;
-    assertThat(inputs(upgrading.open(), "Shop", "one")).containsExactly("");
   }
 
   @Test
@@ -143,7 +135,17 @@ class RecordedInputTest {
 
   @Test
   void inputIsCapturedBeforeTheEffectRuns() {
-    assertThat(inputs("mutated")).containsExactly("[\"a\",\"b\"]");
+    WorkflowType<String, String> mutating =
+        RacingCluster.type(
+            (context, _) -> {
+              List<String> values = new ArrayList<>(List.of("a", "b"));
+              return context
+                  .sideEffect("take", String.class, _ -> values.removeFirst())
+                  .withRecordedInput(values)
+                  .call();
+            });
+    assertThat(inputs(TestCluster.unopened(3, config -> config, mutating).open(), "w", "x"))
+        .containsExactly("[\"a\",\"b\"]");
     assertThat(inputs("once")).containsExactly("\"x\"");
     assertThat(inputs("branch")).containsExactlyInAnyOrder("\"left\"", "\"right\"");
   }
@@ -164,6 +166,7 @@ class RecordedInputTest {
             (context, input) ->
                 context
                     .sideEffect("charge", String.class, effect -> "ok")
+                    .withTimeout(Duration.ofMinutes(10))
                     .withRecordedInput(Map.of("cents", 5))
                     .call());
     assertThat(inputs(TestCluster.unopened(3, config -> config, plain).open(), "plain", "x"))

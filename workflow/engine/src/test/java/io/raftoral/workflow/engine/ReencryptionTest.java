@@ -11,7 +11,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import java.util.Objects;
@@ -45,10 +44,11 @@ class ReencryptionTest extends QueueScenarios {
   private final AtomicReference<EncryptionKeys> keys = new AtomicReference<>(OLD);
   private final Envelopes envelopes = Envelopes.of(AesGcm.of(keys::get));
 
-  private TestCluster start(int format, WorkflowCode<String, String> code, String input) {
+  private TestCluster start(WorkflowCode<String, String> code, String input) {
     TestCluster testCluster =
-        TestCluster.unopened(3, config -> config.withEnvelopes(envelopes), type(code), CHILD);
-    testCluster.node(3).format = format;
+        TestCluster.unopened(
+            3, config -> config.withEnvelopes(envelopes), SingleAttempts.of(type(code)), CHILD);
+
     cluster.set(testCluster.open());
     testCluster.elect(1);
     testCluster.settle();
@@ -61,7 +61,6 @@ class ReencryptionTest extends QueueScenarios {
   void anOperatorsResultIsEncryptedAndMovesToTheNewKeyInARestart() {
     TestCluster testCluster =
         start(
-            Format.NEWEST,
             (context, _) ->
                 context
                         .sideEffect(
@@ -124,7 +123,7 @@ class ReencryptionTest extends QueueScenarios {
   @ParameterizedTest
   @EnumSource
   void continuingAsNewReleasesTheKeyOfTheFirstInputAndOfPendingSignals(Trouble trouble) {
-    TestCluster testCluster = start(Format.NEWEST, LOOP, "first");
+    TestCluster testCluster = start(LOOP, "first");
     signal(testCluster, "note", "kept");
     signal(testCluster, "next", "second");
     keys.set(BOTH);
@@ -144,7 +143,6 @@ class ReencryptionTest extends QueueScenarios {
     String large = "x".repeat(900_000);
     TestCluster testCluster =
         start(
-            Format.NEWEST,
             (context, input) -> {
               if (!input.equals("last")) {
                 return context.continueAsNew(context.receive("next", String.class));
@@ -169,7 +167,7 @@ class ReencryptionTest extends QueueScenarios {
 
   @Test
   void aFirstInputWhoseKeyIsLostDoesNotBlockTheContinuation() {
-    TestCluster testCluster = start(Format.NEWEST, LOOP, "first");
+    TestCluster testCluster = start(LOOP, "first");
     keys.set(NEW);
     signal(testCluster, "next", "last");
     signal(testCluster, "go", "a");
@@ -178,34 +176,12 @@ class ReencryptionTest extends QueueScenarios {
         .isEqualTo("\"ab\"");
   }
 
-  @Test
-  void aMixedClusterKeepsTheOldKeyUntilItIsUpgraded() {
-    TestCluster testCluster = start(Format.THIRD, LOOP, "first");
-    signal(testCluster, "note", "kept");
-    keys.set(BOTH);
-    signal(testCluster, "next", "second");
-    accepted(testCluster, new Request.Restart("w", 0, 0, requestId()));
-    assertReplicasAgree(testCluster);
-    keys.set(NEW);
-    assertThat(send(testCluster, start("w", "first", null)).exceptionNow())
-        .hasMessageContaining("k1");
-
-    keys.set(BOTH);
-    upgrade(testCluster);
-    signal(testCluster, "next", "last");
-    keys.set(NEW);
-    accepted(testCluster, start("w", "first", null));
-    signal(testCluster, "go", "was ");
-    assertResult(testCluster, "was kept");
-  }
-
   @ParameterizedTest
   @EnumSource
   void aRestartReleasesTheKeyOfTheInputTheJournalAndTheSignals(Trouble trouble) {
     AtomicInteger calls = new AtomicInteger();
     TestCluster testCluster =
         start(
-            Format.NEWEST,
             (context, input) -> {
               if (input.equals("first")) {
                 return context.continueAsNew("in");
@@ -240,7 +216,6 @@ class ReencryptionTest extends QueueScenarios {
   void signalsAndResultsOfChildrenAreRecordedWithTheCurrentKey() {
     TestCluster testCluster =
         start(
-            Format.NEWEST,
             (context, input) -> {
               var child = context.startChild(CHILD, "child", "done");
               return context.receive("go", String.class)
@@ -262,7 +237,6 @@ class ReencryptionTest extends QueueScenarios {
   void reusingTheIdOfAFinishedChildUsesTheCurrentKeyOnceItsParentHasFinished() {
     TestCluster testCluster =
         start(
-            Format.NEWEST,
             (context, input) ->
                 context.startChild(CHILD, "child", "done").result()
                     + context.receive("go", String.class),

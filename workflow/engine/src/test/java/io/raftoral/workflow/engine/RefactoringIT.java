@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.engine.RefactoringScenario.Stored;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -35,11 +34,7 @@ class RefactoringIT {
     Arrays.stream(Stored.values()).filter(_ -> random.nextInt(3) == 0).forEach(stored::add);
 
     RefactoringTest.check(
-        RefactoringTest.Original.generate(
-            random,
-            random.nextBoolean() ? Scheduling.COOPERATIVE : Scheduling.THREADS,
-            stored,
-            directory),
+        RefactoringTest.Original.generate(random, stored, directory),
         refactoring,
         random,
         directory);

@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ReplayCheck;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.engine.Refactoring.Harm;
 import io.raftoral.workflow.engine.RefactoringScenario.Stored;
 import io.raftoral.workflow.wire.Request;
@@ -32,9 +31,8 @@ class RefactoringTest {
 
   /** The build before the refactoring, and the calls that it makes without a deployment. */
   record Original(GeneratedCheckout code, Class<?> build, Set<Stored> stored, List<String> calls) {
-    static Original generate(
-        Random random, Scheduling scheduling, Set<Stored> stored, Path directory) {
-      GeneratedCheckout code = GeneratedCheckout.random(random, scheduling);
+    static Original generate(Random random, Set<Stored> stored, Path directory) {
+      GeneratedCheckout code = GeneratedCheckout.random(random);
       Class<?> build = code.compile(directory);
       return new Original(
           code, build, stored, new RefactoringScenario(build, OwnersMode.LEADER, stored).finish());
@@ -43,7 +41,7 @@ class RefactoringTest {
 
   @BeforeAll
   static void generate() {
-    original = Original.generate(new Random(1), Scheduling.COOPERATIVE, ALL, directory);
+    original = Original.generate(new Random(1), ALL, directory);
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
@@ -120,13 +121,13 @@ class ReorderedEnumsTest {
     assertFinishes(cluster, "input", "ABCDE");
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Annotated {
     public int run() {
       return load().size();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     Set<DayOfWeek> load() {
       return Set.of();
     }
@@ -165,9 +166,12 @@ class ReorderedEnumsTest {
   }
 
   @Test
-  void aRunOfAnOlderFormatReadsTheDeclaredOrder() throws Exception {
-    DeployedCluster cluster =
-        new DeployedCluster(OwnersMode.LEADER, Format.SEVENTH, build("ABCDE"));
+  void aStoredFormat7RunReadsTheDeclaredOrder() throws Exception {
+    WorkflowType<?, ?>[] older =
+        Arrays.stream(build("ABCDE"))
+            .map(type -> type.withOldRules(OldRules.EDITION_2.inFormat(Format.SEVENTH)))
+            .toArray(WorkflowType<?, ?>[]::new);
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, older);
     cluster.start("signal", INPUT);
     cluster.deploy(build("EDCBA"));
     cluster.signal("signal", "zones", ZONES);

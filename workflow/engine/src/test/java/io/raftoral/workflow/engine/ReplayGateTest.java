@@ -13,6 +13,7 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -63,6 +64,7 @@ class ReplayGateTest {
         (context, _) -> {
           context
               .sideEffect(firstStep.get(), Boolean.class, _ -> executingBuilds.add(build))
+              .withTimeout(Duration.ofMinutes(10))
               .call();
           return context.receive("paid", String.class);
         });
@@ -438,7 +440,10 @@ class ReplayGateTest {
                 String.class,
                 String.class,
                 (context, _) -> {
-                  context.sideEffect("unlock", String.class, _ -> "").call();
+                  context
+                      .sideEffect("unlock", String.class, _ -> "")
+                      .withTimeout(Duration.ofMinutes(10))
+                      .call();
                   throw new NullPointerException();
                 })
             .withSuspendOn(List.of(NullPointerException.class));

@@ -11,7 +11,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Signal;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
@@ -23,7 +23,6 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the replicated collections write to the journal. */
@@ -77,20 +76,20 @@ class ReplicatedCollectionsTest {
     return most + context.receive("go", String.class);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aBulkOperationIsOneCheckpoint(Rules rules) {
+  @Test
+  void aBulkOperationIsOneCheckpoint() {
     RacingCluster cluster =
-        RacingCluster.running(rules.type(ReplicatedCollectionsTest::changeInBulk));
+        RacingCluster.running(RacingCluster.type(ReplicatedCollectionsTest::changeInBulk));
     cluster.signal("go", "");
     cluster.assertResult("1");
   }
 
   @ParameterizedTest(name = "restarted: {0}")
   @ValueSource(booleans = {false, true})
-  void anOlderJournalKeepsACheckpointPerElement(boolean restarted) {
-    var type = Rules.EDITION_2.type(ReplicatedCollectionsTest::changeInBulk);
-    RacingCluster cluster = new RacingCluster(Format.SIXTH, type).start();
+  void aStoredFormat6JournalKeepsACheckpointPerElement(boolean restarted) {
+    var type = RacingCluster.type(ReplicatedCollectionsTest::changeInBulk);
+    RacingCluster cluster =
+        RacingCluster.running(type.withOldRules(OldRules.EDITION_2.inFormat(Format.SIXTH)));
     cluster.deployed.deploy(type);
     if (restarted) {
       cluster.deployed.execute(new Request.Restart("w", 5, 0, "restart"));
@@ -99,11 +98,10 @@ class ReplicatedCollectionsTest {
     cluster.assertResult("" + ITEMS.size());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.SIXTH, Format.NEWEST})
-  void callbacksSeeEarlierChangesAndAnExceptionKeepsThem(int format) {
+  @Test
+  void callbacksSeeEarlierChangesAndAnExceptionKeepsThem() {
     var type =
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) -> {
               List<Integer> list = newList("list");
               list.removeIf(item -> Collections.frequency(list, item) > 1);
@@ -114,14 +112,13 @@ class ReplicatedCollectionsTest {
                 return recorded(context, "list").toString();
               }
             });
-    new RacingCluster(format, type).start().assertResult("[7, 4, 28, 1, 6, 3, 4]");
+    RacingCluster.running(type).assertResult("[7, 4, 28, 1, 6, 3, 4]");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.SIXTH, Format.NEWEST})
-  void stepsHandlersAndClientsSeeTheProgressOfACallbackThatYields(int format) {
+  @Test
+  void stepsHandlersAndClientsSeeTheProgressOfACallbackThatYields() {
     var type =
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) -> {
               List<Integer> list = newList("list");
               context.onSignal("set", String.class, _ -> list.set(0, 99));
@@ -131,7 +128,7 @@ class ReplicatedCollectionsTest {
                   item -> item == -1 ? context.receive("go", String.class).length() : -item);
               return list.toString();
             });
-    RacingCluster cluster = new RacingCluster(format, type).start();
+    RacingCluster cluster = RacingCluster.running(type);
     cluster.nodes.advance(100);
     assertThat(cluster.nodes.variables(2, "w")).containsEntry("list", "[5,2,5,2,-1,-6,-3,-4]");
     cluster.signal("set", "");
@@ -144,7 +141,7 @@ class ReplicatedCollectionsTest {
   void aCollectionThatKeepsGrowingWarnsOnceWithTheRemedy() {
     RacingCluster cluster =
         RacingCluster.running(
-            Rules.EDITION_2.type(
+            RacingCluster.type(
                 (context, _) -> {
                   List<String> list = new ReplicatedList<>("list");
                   Map<Integer, String> map = new ReplicatedMap<>("map");
@@ -167,7 +164,7 @@ class ReplicatedCollectionsTest {
             message -> assertThat(message).contains("variable map", "ordinary field"));
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   public static class EventLog {
     private final List<String> events = new ArrayList<>();
 

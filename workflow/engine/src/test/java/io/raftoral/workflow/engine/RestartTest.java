@@ -10,6 +10,7 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +46,7 @@ class RestartTest {
                 context
                     .<Integer>sideEffect(
                         "charge", Integer.class, effect -> charges.incrementAndGet())
+                    .withTimeout(Duration.ofMinutes(10))
                     .call();
             context.replicated("charge", Integer.class, 0).set(charge);
             context.sleep(Duration.ofSeconds(10));
@@ -122,11 +124,7 @@ class RestartTest {
       assertThat(restartRefusalCode(cluster, kinds.size()))
           .isEqualTo(RefusedException.Code.BAD_REQUEST);
       for (int position = kinds.size() - 1; position >= 0; position--) {
-        if (position > 0 && kinds.get(position - 1).startsWith("fork")) {
-          assertThat(restartRefusalCode(cluster, position))
-              .isEqualTo(RefusedException.Code.BAD_REQUEST);
-          continue;
-        }
+
         restart(cluster, position);
         cluster.advance(12_000);
         int charge = position == 0 ? 2 : 1;
@@ -240,7 +238,7 @@ class RestartTest {
     cluster.advance(30_000);
     assertThat(cluster.describe(2, "w").result()).isEqualTo("\"x\"");
     assertThat(cluster.describe(2, "one").summary().run()).isEqualTo(child);
-    assertThat(cluster.describe(2, "two").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    assertThat(cluster.describe(2, "two").summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
@@ -266,7 +264,7 @@ class RestartTest {
   }
 
   @Test
-  void aMessageHandledDuringAForkIsNotARestartPoint() {
+  void aMessageHandledDuringAForkIsNoRestartPointOfAStoredThreadsRun() {
     WorkflowType<String, String> listener =
         WorkflowType.of(
             "listener",
@@ -279,7 +277,7 @@ class RestartTest {
                   .<String>all(List.of(() -> context.receive("go", String.class)))
                   .getFirst();
             });
-    TestCluster cluster = TestCluster.of(3, listener);
+    TestCluster cluster = TestCluster.of(3, listener.withOldRules(OldRules.THREADS));
     cluster.elect(1);
     cluster.settle();
     cluster.submit("listener", "w", "\"\"");

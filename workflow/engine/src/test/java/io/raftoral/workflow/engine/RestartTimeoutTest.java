@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A restarted run gets the full timeout of its start again.
@@ -28,10 +26,9 @@ class RestartTimeoutTest extends QueueScenarios {
    * Starts a cluster whose runs never finish. With the input "continue", they first continue as new
    * after four minutes.
    */
-  private TestCluster open(int format) {
+  private TestCluster open() {
     TestCluster testCluster =
-        open(
-            format,
+        three(
             type(
                 (context, input) -> {
                   if (input.equals("continue")) {
@@ -61,7 +58,7 @@ class RestartTimeoutTest extends QueueScenarios {
   @ParameterizedTest
   @EnumSource
   void aRestartedRunTimesOutAndReleasesItsPermit(Trouble trouble) {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "wait", QUEUE, TIMEOUT, 0));
     accepted(testCluster, start("next", "wait", QUEUE));
     testCluster.advance(7 * MINUTE);
@@ -73,7 +70,7 @@ class RestartTimeoutTest extends QueueScenarios {
 
   @Test
   void aRunThatTimedOutGetsItsFullTimeoutAgain() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "continue", null, TIMEOUT, 0));
     assertTimesOutAfter(testCluster, TIMEOUT);
     restart(testCluster, 0);
@@ -82,7 +79,7 @@ class RestartTimeoutTest extends QueueScenarios {
 
   @Test
   void timeInTheQueueDoesNotCount() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     changeQueue(testCluster, "q", Kind.PAUSE);
     accepted(testCluster, start("w", "wait", QUEUE, TIMEOUT, 0));
     restart(testCluster, 0);
@@ -93,7 +90,7 @@ class RestartTimeoutTest extends QueueScenarios {
 
   @Test
   void theRestOfAStartDelayDoesNotCount() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "wait", null, TIMEOUT, 30 * MINUTE));
     testCluster.advance(5 * MINUTE);
     restart(testCluster, 1);
@@ -102,32 +99,10 @@ class RestartTimeoutTest extends QueueScenarios {
 
   @Test
   void aRunWithoutATimeoutGetsNone() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "wait", QUEUE));
     restart(testCluster, 0);
     testCluster.advance(3 * TIMEOUT);
     assertThat(status(testCluster, "w")).isEqualTo(RunStatus.RUNNING);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void theTimeoutOfARunFromBeforeTheUpgradeIsRecovered(boolean queued) {
-    TestCluster testCluster = open(Format.THIRD);
-    accepted(testCluster, start("w", "continue", queued ? QUEUE : null, TIMEOUT, 0));
-    testCluster.advance(6 * MINUTE);
-    upgrade(testCluster);
-    restart(testCluster, 0);
-    assertTimesOutAfter(testCluster, TIMEOUT);
-  }
-
-  @Test
-  void aMixedClusterRestartsAsTheOlderReleaseDoesAlsoWhenItsLogIsReplayed() {
-    TestCluster testCluster = open(Format.THIRD);
-    accepted(testCluster, start("w", "wait", null, TIMEOUT, 0));
-    restart(testCluster, 0);
-    upgrade(testCluster);
-    testCluster.advance(2 * TIMEOUT);
-    assertThat(status(testCluster, "w")).isEqualTo(RunStatus.RUNNING);
-    assertReplicasAgree(testCluster);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A restart's input is checked against the parameters for which it was first written. */
 class RestartedInputTest {
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Transfer {
     public String run(String from, String to) {
       return Workflow.receive("continue", Boolean.class)
@@ -23,7 +24,7 @@ class RestartedInputTest {
     }
   }
 
-  @DistributedWorkflow(name = "w", edition = 2)
+  @DistributedWorkflow(name = "w")
   static class Swapped {
     public String run(String to, String from) {
       Workflow.receive("continue", Boolean.class);
@@ -59,14 +60,13 @@ class RestartedInputTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void aRestartFromBeforeTheUpgradeIsNotMistakenForTheWriterOfTheInput(int laterRestarts) {
+  void aStoredFormat7RestartIsNotMistakenForTheWriterOfTheInput(int laterRestarts) {
+    OldRules rules = OldRules.EDITION_2.inFormat(Format.SEVENTH);
     var cluster =
         new DeployedCluster(
-            OwnersMode.LEADER, Format.SEVENTH, DeployedCluster.build(Transfer.class));
+            OwnersMode.LEADER, DeployedCluster.build(Transfer.class).withOldRules(rules));
     cluster.start("w", "['a','b']");
-    for (int node = 1; node <= 3; node++) {
-      cluster.deployTo(node, Format.SEVENTH, DeployedCluster.build(Swapped.class));
-    }
+    cluster.deploy(DeployedCluster.build(Swapped.class).withOldRules(rules));
     restart(cluster);
 
     cluster.deploy(DeployedCluster.build(Transfer.class));

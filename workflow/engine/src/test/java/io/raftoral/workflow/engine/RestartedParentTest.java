@@ -10,8 +10,6 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +17,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A restarted run keeps its own children and completions, and gets nobody else's. */
 class RestartedParentTest {
@@ -28,15 +25,15 @@ class RestartedParentTest {
 
   /** Returns its input. If that starts with "loop", it continues as new until it is told to end. */
   private final WorkflowType<String, String> child =
-      Rules.EDITION_2.type(
+      RacingCluster.type(
           "child",
           (context, input) ->
               input.startsWith("loop") && !context.receive("next", String.class).equals("end")
                   ? context.continueAsNew(input + "+")
                   : input);
 
-  private void run(int format, WorkflowCode<String, String> parent) {
-    cluster.run(format, child, Rules.EDITION_2.type(parent));
+  private void run(WorkflowCode<String, String> parent) {
+    cluster.run(child, RacingCluster.type(parent));
     cluster.down.clear();
   }
 
@@ -58,11 +55,9 @@ class RestartedParentTest {
     cluster.racing.finish();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.EIGHTH, Format.NEWEST})
-  void aRunThatHasReusedAChildsIdIsNotTakenForTheChild(int format) {
+  @Test
+  void aRunThatHasReusedAChildsIdIsNotTakenForTheChild() {
     run(
-        format,
         (context, _) -> {
           var own = context.startChild(child, "c", "own");
           cluster.step(context, "charge").call();
@@ -77,7 +72,6 @@ class RestartedParentTest {
   @Test
   void aRunThatHasReusedAChildsIdGetsNoMessageForTheChild() {
     run(
-        Format.NEWEST,
         (context, _) -> {
           var own = context.startChild(child, "c", "own");
           cluster.step(context, "charge").call();
@@ -94,7 +88,6 @@ class RestartedParentTest {
   @Test
   void aRunThatHasReusedAChildsIdDoesNotHideItsCancellation() {
     run(
-        Format.NEWEST,
         (context, _) -> {
           var own = context.startChild(child, "c", "loop");
           cluster.step(context, "charge").call();
@@ -109,7 +102,6 @@ class RestartedParentTest {
   @Test
   void aChildOfAnEarlierLineageIsNotTakenOver() {
     run(
-        Format.NEWEST,
         (context, input) ->
             input.isEmpty()
                 ? context.startChild(child, "c", "earlier").result()
@@ -126,7 +118,6 @@ class RestartedParentTest {
   @CsvSource({"1, 1", "1, 3", "2, 1"})
   void aChildThatContinuesAsNewAfterTheRestartIsAdopted(int restarts, int continuations) {
     run(
-        Format.NEWEST,
         (context, _) -> {
           context.receive("go", String.class);
           return context.startChild(child, "c", "loop").result();
@@ -149,7 +140,6 @@ class RestartedParentTest {
   @CsvSource({"2, 0", "2, 1", "3, 0", "3, 1", "3, 2"})
   void aChildIsAdoptedAlthoughTheRunsBetweenTheRestartsAreDeleted(int restarts, int startedAfter) {
     run(
-        Format.NEWEST,
         (context, _) -> {
           context.receive("go", String.class);
           return context.startChild(child, "c", "loop").result();
@@ -173,9 +163,8 @@ class RestartedParentTest {
   }
 
   /** Publishes a token, and returns the response once it is told to. */
-  private long runUntilAnswered(int format) {
+  private long runUntilAnswered() {
     run(
-        format,
         (context, _) -> {
           var reply = context.completion("reply", String.class);
           String token = reply.token();
@@ -198,7 +187,7 @@ class RestartedParentTest {
   @ParameterizedTest
   @CsvSource({"no, 1", "yes, 1", "no, 2"})
   void aCompletionWhoseResponseWasDroppedAcceptsAnother(String response, int restarts) {
-    long wait = runUntilAnswered(Format.NEWEST);
+    long wait = runUntilAnswered();
     for (int i = 0; i < restarts; i++) {
       cluster.client.restart("w", wait, LaterSignals.DROP, "restart" + i);
     }
@@ -212,7 +201,7 @@ class RestartedParentTest {
   @ParameterizedTest
   @CsvSource({"0, DELIVER_AGAIN", "1, DROP"})
   void aResponseThatTheRestartKeepsRemainsTheFirst(int laterPositions, LaterSignals later) {
-    cluster.client.restart("w", runUntilAnswered(Format.NEWEST) + laterPositions, later, "restart");
+    cluster.client.restart("w", runUntilAnswered() + laterPositions, later, "restart");
     assertResponseRefused(RefusedException.Code.ID_IN_USE);
     signal("w", "go", "");
 
@@ -221,14 +210,8 @@ class RestartedParentTest {
 
   @Test
   void aReopenedCompletionEndsWithItsToken() {
-    cluster.client.restart("w", runUntilAnswered(Format.NEWEST), LaterSignals.DROP, "first");
+    cluster.client.restart("w", runUntilAnswered(), LaterSignals.DROP, "first");
     cluster.client.restart("w", 0, LaterSignals.DROP, "second");
     assertResponseRefused(RefusedException.Code.RUN_ENDED);
-  }
-
-  @Test
-  void format8KeepsADroppedResponseAsTheFirst() {
-    cluster.client.restart("w", runUntilAnswered(Format.EIGHTH), LaterSignals.DROP, "restart");
-    assertResponseRefused(RefusedException.Code.ID_IN_USE);
   }
 }

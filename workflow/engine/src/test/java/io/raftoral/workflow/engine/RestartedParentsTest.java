@@ -7,6 +7,7 @@ import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.Objects;
@@ -36,9 +37,16 @@ class RestartedParentsTest {
           });
 
   private static TestCluster started(WorkflowCode<String, String> code) {
+    return started(OldRules.NONE, code);
+  }
+
+  private static TestCluster started(OldRules rules, WorkflowCode<String, String> code) {
     TestCluster cluster =
         TestCluster.of(
-            3, config -> config.withRetentionMs(RETENTION_MS), Scenarios.type(code), CHILD);
+            3,
+            config -> config.withRetentionMs(RETENTION_MS),
+            Scenarios.type(code).withOldRules(rules),
+            CHILD);
     cluster.elect(1);
     cluster.settle();
     cluster.announceAll();
@@ -91,9 +99,10 @@ class RestartedParentsTest {
   }
 
   @Test
-  void aRepeatedChildRunsOnceMoreWithANewResult() {
+  void aRepeatedChildOfAStoredEdition1RunRunsOnceMoreWithANewResult() {
     TestCluster cluster =
         started(
+            OldRules.EDITION_1,
             (context, input) -> {
               if (input.equals("in")) {
                 return context.continueAsNew("1", WITH_CHILDREN);

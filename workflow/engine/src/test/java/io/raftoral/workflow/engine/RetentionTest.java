@@ -83,17 +83,17 @@ class RetentionTest {
   @Test
   void manyExpiredRunsAreRemovedInBatches() {
     TestCluster cluster = startCluster();
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 300; i++) {
       cluster.submit("program", "w" + i, "\"a\"");
     }
     cluster.settle();
-    assertThat(cluster.engine(1).status().endedRuns()).isEqualTo(100);
+    assertThat(cluster.engine(1).status().endedRuns()).isEqualTo(300);
     Set<Long> remainingCounts = new LinkedHashSet<>();
     for (int i = 0; i < 3_000; i++) {
       remainingCounts.add(cluster.engine(1).status().endedRuns());
       cluster.advance(5);
     }
-    assertThat(remainingCounts).containsExactly(100L, 84L, 68L, 52L, 36L, 20L, 4L, 0L);
+    assertThat(remainingCounts).containsExactly(300L, 172L, 44L, 0L);
     assertReplicasAgree(cluster);
   }
 
@@ -114,7 +114,7 @@ class RetentionTest {
           Math.max(largestBatch, finished - singleNode.engine(1).status().endedRuns() - deleted);
     }
 
-    assertThat(largestBatch).as("runs deleted within 5 ms").isBetween(16L, 32L);
+    assertThat(largestBatch).as("runs deleted within 5 ms").isEqualTo(128);
     assertThat(singleNode.engine(1).status().endedRuns()).isLessThan(2_300);
   }
 
@@ -136,7 +136,7 @@ class RetentionTest {
     }
     cluster.settle();
 
-    assertThat(cluster.engine(1).status().endedRuns()).isEqualTo(before - 16);
+    assertThat(cluster.engine(1).status().endedRuns()).isEqualTo(before - 128);
     cluster.advance(1_000);
     assertThat(cluster.engine(1).status().endedRuns()).isZero();
   }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,18 +22,16 @@ class RetryAfterDeploymentTest {
     return cluster.step(context, name).call();
   }
 
-  private WorkflowType<?, ?> type(
-      Rules rules, CodePosition position, Function<WorkflowContext, String> code) {
-    return rules.type(
+  private WorkflowType<?, ?> type(CodePosition position, Function<WorkflowContext, String> code) {
+    return RacingCluster.type(
         (context, _) -> CodePosition.runAt(List.of(position), context, () -> code.apply(context)));
   }
 
   private void retryWith(
-      Rules rules, CodePosition position, Function<WorkflowContext, String> changed) {
-    cluster.run(type(rules, position, context -> call(context, "charge")));
+      OldRules rules, CodePosition position, Function<WorkflowContext, String> changed) {
+    cluster.run(type(position, context -> call(context, "charge")).withOldRules(rules));
     var next =
         type(
-            rules,
             position,
             context ->
                 context.changed("change") ? changed.apply(context) : call(context, "charge"));
@@ -44,16 +42,23 @@ class RetryAfterDeploymentTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "THREADS, MAIN",
-    "THREADS, BRANCH",
-    "EDITION_1, MAIN",
-    "EDITION_2, MAIN",
-    "EDITION_2, BOUNDED_ITEM",
-    "EDITION_2, SAGA",
-    "EDITION_2, SHIELDED"
-  })
-  void theChargeKeepsItsKeyAfterInsertedSteps(Rules rules, CodePosition position) {
+  @EnumSource(names = {"MAIN", "BOUNDED_ITEM", "SAGA", "SHIELDED"})
+  void theChargeKeepsItsKeyAfterInsertedSteps(CodePosition position) {
+    assertKeyIsKept(OldRules.NONE, position);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MAIN", "BRANCH"})
+  void theChargeOfAStoredThreadsRunKeepsItsKey(CodePosition position) {
+    assertKeyIsKept(OldRules.THREADS, position);
+  }
+
+  @Test
+  void theChargeOfAStoredEdition2RunKeepsItsKey() {
+    assertKeyIsKept(OldRules.EDITION_2, CodePosition.MAIN);
+  }
+
+  private void assertKeyIsKept(OldRules rules, CodePosition position) {
     retryWith(
         rules,
         position,
@@ -70,10 +75,9 @@ class RetryAfterDeploymentTest {
     assertThat(cluster.warnings()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChargeThatIsReplacedIsReported(Rules rules) {
-    retryWith(rules, CodePosition.BOUNDED_ITEM, context -> call(context, "debit"));
+  @Test
+  void aChargeThatIsReplacedIsReported() {
+    retryWith(OldRules.NONE, CodePosition.BOUNDED_ITEM, context -> call(context, "debit"));
 
     cluster.assertBooked("charge", "debit");
     assertKeyIsReported();
@@ -83,7 +87,7 @@ class RetryAfterDeploymentTest {
   @ValueSource(booleans = {false, true})
   void aChargeThatMayHaveBeenRefundedGetsANewKey(boolean inSaga) {
     retryWith(
-        Rules.EDITION_2,
+        OldRules.NONE,
         CodePosition.MAIN,
         context -> {
           try {

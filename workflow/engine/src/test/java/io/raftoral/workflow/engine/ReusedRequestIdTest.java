@@ -13,11 +13,9 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,18 +50,21 @@ class ReusedRequestIdTest {
     }
   }
 
-  private void open(int format, int edition) {
-    cluster =
-        new RacingCluster(
-            format,
-            WorkflowType.of("w", 1, Integer.class, Integer.class, ReusedRequestIdTest::count)
-                .withOldRules(OldRules.ofEdition(edition)));
+  private void open() {
+    open(OldRules.NONE);
   }
 
-  private void restartNodes(int format) {
+  private void open(OldRules rules) {
+    cluster =
+        new RacingCluster(
+            WorkflowType.of("w", 1, Integer.class, Integer.class, ReusedRequestIdTest::count)
+                .withOldRules(rules));
+  }
+
+  private void restartNodes() {
     for (int node = 1; node <= 3; node++) {
       cluster.nodes.crash(node);
-      cluster.nodes.node(node).format = format;
+
       cluster.nodes.restart(node);
     }
     cluster.nodes.elect(1);
@@ -133,9 +134,9 @@ class ReusedRequestIdTest {
   @ParameterizedTest(name = "{index}: {3}")
   @MethodSource("values")
   void aValueIsComparedByItsContent(boolean encrypted, String first, String second, Fate fate) {
-    open(Format.NEWEST, 3);
+    open();
     if (encrypted) {
-      encrypt(Format.NEWEST, key());
+      encrypt(key());
     }
     start();
     signal("1", first);
@@ -146,11 +147,11 @@ class ReusedRequestIdTest {
 
   @ParameterizedTest(name = "{index}: {3}")
   @MethodSource("values")
-  void edition2WarnsOfWhatMayBeARedelivery(
+  void aStoredEdition2RunWarnsOfWhatMayBeARedelivery(
       boolean encrypted, String first, String second, Fate fate) {
-    open(Format.NEWEST, 2);
+    open(OldRules.EDITION_2);
     if (encrypted) {
-      encrypt(Format.NEWEST, key());
+      encrypt(key());
     }
     start();
     signal("1", first);
@@ -165,11 +166,11 @@ class ReusedRequestIdTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, 3", "false, 3", "false, 2"})
-  void aDifferentValueIsRefusedDirectlyAfterAnIdReuse(boolean encrypted, int edition) {
-    open(Format.NEWEST, edition);
+  @ValueSource(booleans = {false, true})
+  void aDifferentValueIsRefusedDirectlyAfterAnIdReuse(boolean encrypted) {
+    open();
     if (encrypted) {
-      encrypt(Format.NEWEST, key());
+      encrypt(key());
     }
     start();
     signal("1", "{'from':'a','to':'b'}");
@@ -178,44 +179,11 @@ class ReusedRequestIdTest {
     assertThat(signal("1", "{'from':'b','to':'a'}")).isFalse();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Format.EIGHTH, Format.NINTH})
-  void aMessageHasADigestOnlyIfItsHashIsStored(int format) {
-    AtomicInteger digests = new AtomicInteger();
-    ValueCodec key = key();
-    open(format, 2);
-    encrypt(
-        format,
-        new ValueCodec() {
-          @Override
-          public Encoded encode(byte[] value) {
-            return key.encode(value);
-          }
-
-          @Override
-          public byte[] decode(Encoded value) {
-            return key.decode(value);
-          }
-
-          @Override
-          public byte[] digest(byte[] value) {
-            digests.incrementAndGet();
-            return key.digest(value);
-          }
-        });
-    start();
-    digests.set(0);
-    signal("1", "'a'");
-    assertThat(digests.get() > 0).isEqualTo(format == Format.NINTH);
-    assertThat(finish()).isEqualTo(1);
-  }
-
   @Test
   void aCodecWhoseDigestParsesJsonStillAcceptsMessages() {
     ValueCodec key = key();
-    open(Format.NEWEST, 3);
+    open();
     encrypt(
-        Format.NEWEST,
         new ValueCodec() {
           @Override
           public Encoded encode(byte[] value) {
@@ -244,25 +212,15 @@ class ReusedRequestIdTest {
     return AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
   }
 
-  private void encrypt(int format, ValueCodec codec) {
+  private void encrypt(ValueCodec codec) {
     envelopes = Envelopes.of(codec);
     cluster.nodes.reconfigure(config -> config.withEnvelopes(envelopes));
-    restartNodes(format);
+    restartNodes();
   }
 
   private void assertWarned(boolean expected) {
     assertThat(cluster.warningKinds())
         .isEqualTo(expected ? List.of(RunWarning.UNHANDLED_MESSAGE) : List.of());
-  }
-
-  @ParameterizedTest
-  @CsvSource({"a, DROPPED", "b, DELIVERED"})
-  void aRequestThatWasStoredInFormat8IsStillCompared(String value, Fate fate) {
-    open(Format.EIGHTH, 2);
-    start();
-    signal("1", "'a'");
-    restartNodes(Format.NEWEST);
-    assertThat(sendToNextRun("'" + value + "'")).isEqualTo(fate);
   }
 
   /** Sends daily signals, whose request ID and value repeat after {@code period} days. */
@@ -276,7 +234,7 @@ class ReusedRequestIdTest {
   @ParameterizedTest
   @CsvSource({"7, 1", "7, 2", "3, 1", "3, 3"})
   void aLoopForgetsRequestIdsAsItDoesWithoutARestart(int period, int restarts) {
-    open(Format.NEWEST, 2);
+    open();
     start();
     sendDays(0, 4, period);
     for (int i = 0; i < restarts; i++) {
@@ -288,7 +246,7 @@ class ReusedRequestIdTest {
 
   @Test
   void theContinuationOfARestartKnowsTheRequestsOfItsSource() {
-    open(Format.NEWEST, 2);
+    open();
     start();
     sendDays(0, 1, 7);
     signal("old", "'a'");
@@ -300,28 +258,28 @@ class ReusedRequestIdTest {
   }
 
   @Test
-  void aLoopThatWasRestartedInFormat8RecoversAfterTheUpgrade() {
-    open(Format.EIGHTH, 2);
-    start();
-    sendDays(0, 4, 7);
-    send(new Request.Restart("w", 0, 0, "restart"));
-    sendDays(4, 11, 7);
-    restartNodes(Format.NEWEST);
-    sendDays(11, 18, 7);
-    assertThat(finish()).as("all but the two that format 8 dropped").isEqualTo(16);
+  void aLoopForgetsTheRequestsFromBeforeAnIdReuse() {
+    open();
+    reuseIdOfLoop();
+
+    assertThat(cluster.warningKinds()).isEmpty();
+    assertThat(finish()).isEqualTo(7);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void aLoopForgetsTheRequestsFromBeforeAnIdReuseOrWarns(int edition) {
-    open(Format.NEWEST, edition);
+  @Test
+  void aStoredEdition2LoopRemembersThoseRequestsAndWarns() {
+    open(OldRules.EDITION_2);
+    reuseIdOfLoop();
+
+    assertThat(cluster.warningKinds()).containsOnly(RunWarning.UNHANDLED_MESSAGE);
+    assertThat(finish()).isEqualTo(5);
+  }
+
+  private void reuseIdOfLoop() {
     start();
     sendDays(0, 4, 7);
     finish();
     start();
     sendDays(4, 11, 7);
-    assertThat(cluster.warningKinds().stream().distinct().toList())
-        .isEqualTo(edition == 2 ? List.of(RunWarning.UNHANDLED_MESSAGE) : List.of());
-    assertThat(finish()).isEqualTo(edition == 2 ? 5 : 7);
   }
 }

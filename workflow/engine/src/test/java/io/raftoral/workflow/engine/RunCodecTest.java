@@ -8,7 +8,6 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Format;
@@ -27,15 +26,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** New runs read integers exactly and store unusual exceptions. Open runs replay as they ran. */
+/** New runs read integers exactly and store unusual exceptions. Stored runs replay as they ran. */
 @SuppressWarnings("serial")
 class RunCodecTest {
   sealed interface Payment {}
 
   record Card(long cents) implements Payment {}
 
+  private static final OldRules FORMAT_7 = OldRules.EDITION_2.inFormat(Format.SEVENTH);
+
   private static final WorkflowType<String, String> PAYING =
-      Rules.EDITION_2.type(
+      RacingCluster.type(
           (context, _) -> {
             Payment payment = context.receive("pay", Payment.class);
             RacingCluster.call(context, new ArrayList<>(), "charge");
@@ -65,8 +66,8 @@ class RunCodecTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anOlderJournalKeepsItsTruncatedAmount(boolean isRestarted) {
-    RacingCluster cluster = new RacingCluster(Format.SEVENTH, PAYING).start();
+  void aStoredFormat7JournalKeepsItsTruncatedAmount(boolean isRestarted) {
+    RacingCluster cluster = RacingCluster.running(PAYING.withOldRules(FORMAT_7));
     pay(cluster, "19.99");
     cluster.deployed.deploy(PAYING);
     if (isRestarted) {
@@ -86,7 +87,8 @@ class RunCodecTest {
   /** An input with an unknown property is stored as it was sent. */
   @Test
   void aScheduleWithAStoredFractionKeepsRunning() {
-    RacingCluster cluster = new RacingCluster(Format.SEVENTH, printing(LenientPayment.class));
+    RacingCluster cluster =
+        new RacingCluster(printing(LenientPayment.class).withOldRules(FORMAT_7));
     Schedule schedule =
         new Schedule(
             "s",
@@ -117,15 +119,16 @@ class RunCodecTest {
   }
 
   @Test
-  void anInheritedSignalWithAFractionBlocksItsRunUntilABuildCanReadIt() {
+  void aStoredSignalWithAFractionBlocksItsRunUntilABuildCanReadIt() {
     Function<Class<?>, WorkflowType<String, String>> build =
         payment ->
-            Rules.EDITION_2.type(
+            RacingCluster.type(
                 (context, input) ->
                     input.isEmpty()
                         ? context.continueAsNew(context.receive("go", String.class))
                         : "" + context.receive("pay", payment));
-    RacingCluster cluster = new RacingCluster(Format.SEVENTH, build.apply(Payment.class)).start();
+    RacingCluster cluster =
+        RacingCluster.running(build.apply(Payment.class).withOldRules(FORMAT_7));
     // As validated by release 0.7.0.
     Command signal =
         new Command.Signal(
@@ -151,8 +154,9 @@ class RunCodecTest {
   }
 
   @Test
-  void anInputWithAFractionBlocksARestartFromTheBeginning() {
-    RacingCluster cluster = new RacingCluster(Format.SEVENTH, printing(LenientPayment.class));
+  void aStoredInputWithAFractionBlocksARestartFromTheBeginning() {
+    RacingCluster cluster =
+        new RacingCluster(printing(LenientPayment.class).withOldRules(FORMAT_7));
     cluster.deployed.start("w", "{'cents':19.99,'note':'','@type':'Card'}");
     cluster.deployed.deploy(printing(Payment.class));
     cluster.deployed.execute(new Request.Restart("w", 0, 0, "restart"));
@@ -160,8 +164,7 @@ class RunCodecTest {
   }
 
   private static <I> WorkflowType<I, String> printing(Class<I> inputType) {
-    return WorkflowType.of("w", 1, inputType, String.class, (_, input) -> String.valueOf(input))
-        .withOldRules(OldRules.EDITION_2);
+    return WorkflowType.of("w", 1, inputType, String.class, (_, input) -> String.valueOf(input));
   }
 
   static final class Invalid extends Exception {
@@ -184,7 +187,7 @@ class RunCodecTest {
   @Test
   void aMessageFromATransientFieldIsKept() {
     RacingCluster.running(
-            Rules.EDITION_2.type(
+            RacingCluster.type(
                 (context, _) -> {
                   Err result =
                       context
@@ -199,7 +202,7 @@ class RunCodecTest {
   @Test
   void anExceptionThatHasLostItsTransientFieldCanBeStoredAgain() {
     RacingCluster.running(
-            Rules.EDITION_2.type(
+            RacingCluster.type(
                 (context, _) -> {
                   Rejected result =
                       context
@@ -235,7 +238,8 @@ class RunCodecTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anExceptionWithoutAUsualConstructorReachesTheNextRun(boolean isSubclass) {
+  void anExceptionWithoutAUsualConstructorReachesTheNextRunExceptInAStoredFormat7Run(
+      boolean isSubclass) {
     WorkflowType<Retry, String> type =
         WorkflowType.of(
             "w",
@@ -257,11 +261,11 @@ class RunCodecTest {
                       + " "
                       + Objects.requireNonNull(input.io()).getCause();
             });
-    RacingCluster cluster = new RacingCluster(Format.NEWEST, type.withOldRules(OldRules.EDITION_2));
+    RacingCluster cluster = new RacingCluster(type);
     cluster.deployed.start("w", "{}");
     cluster.assertResult("declined 43 java.lang.Throwable: bank java.io.IOException: disk");
 
-    RacingCluster older = new RacingCluster(Format.SEVENTH, type.withOldRules(OldRules.EDITION_2));
+    RacingCluster older = new RacingCluster(type.withOldRules(FORMAT_7));
     older.deployed.start("w", "{}");
     older.nodes.advance(1_000);
     assertThat(older.run().problem()).contains("the run's input");

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,9 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
  */
 class RunDeletionTest extends QueueScenarios {
-  private TestCluster open(int format) {
-    return open(
-        format,
+  private TestCluster open() {
+    return three(
         type(
             (context, input) ->
                 switch (input) {
@@ -62,7 +60,7 @@ class RunDeletionTest extends QueueScenarios {
   @ParameterizedTest
   @EnumSource
   void aRepeatedDeletionLeavesALaterRunOfTheIdAlone(Trouble trouble) {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "first", null));
     Request.Delete request = delete("w", latest(testCluster, "w"));
     accepted(testCluster, request);
@@ -77,7 +75,7 @@ class RunDeletionTest extends QueueScenarios {
 
   @Test
   void theNumberOfAnotherWorkflowsRunDeletesNothing() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "first", null));
     accepted(testCluster, delete("other", latest(testCluster, "w")));
     assertThat(status(testCluster, "w")).isEqualTo(RunStatus.COMPLETED);
@@ -85,7 +83,7 @@ class RunDeletionTest extends QueueScenarios {
 
   @Test
   void anOpenRunAndTheChildOfAnOpenParentAreKept() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "parent", null));
     assertRefused(testCluster, delete("w", latest(testCluster, "w")), "still open", "terminate");
     assertRefused(testCluster, delete("child", latest(testCluster, "child")), "its parent is open");
@@ -99,7 +97,7 @@ class RunDeletionTest extends QueueScenarios {
 
   @Test
   void aRunThatContinuedAsNewIsDeletedWhileItsSuccessorRuns() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "continue", null));
     accepted(testCluster, delete("w", latest(testCluster, "w") - 1));
     make(Trouble.ALL_RESTART, testCluster);
@@ -110,7 +108,7 @@ class RunDeletionTest extends QueueScenarios {
 
   @Test
   void aRunWhoseSuccessorInheritedItsChildrenIsKeptUntilThatSuccessorIsDeleted() {
-    TestCluster testCluster = open(Format.NEWEST);
+    TestCluster testCluster = open();
     accepted(testCluster, start("w", "hand on", null));
     long successor = latest(testCluster, "w");
     assertRefused(
@@ -121,16 +119,6 @@ class RunDeletionTest extends QueueScenarios {
     end(testCluster, "w", true);
     accepted(testCluster, delete("w", successor));
     accepted(testCluster, delete("w", successor - 1));
-    assertGone(testCluster, "w");
-  }
-
-  @Test
-  void aMixedClusterRefusesAndNamesTheOlderMember() {
-    TestCluster testCluster = open(Format.THIRD);
-    accepted(testCluster, start("w", "first", null));
-    assertRefused(testCluster, delete("w", latest(testCluster, "w")), "newer release", "n3");
-    upgrade(testCluster);
-    accepted(testCluster, delete("w", latest(testCluster, "w")));
     assertGone(testCluster, "w");
   }
 }

@@ -105,6 +105,7 @@ class RunMemoryTest extends Scenarios {
               servedIds.add(effect.workflowId());
               return "" + input.length();
             })
+        .withTimeout(Duration.ofMinutes(10))
         .withRetry(EVERY_SECOND)
         .call();
   }
@@ -122,6 +123,7 @@ class RunMemoryTest extends Scenarios {
               }
               return "" + input.length();
             })
+        .withTimeout(Duration.ofMinutes(10))
         .call();
   }
 
@@ -255,7 +257,10 @@ class RunMemoryTest extends Scenarios {
                     case VARIABLE ->
                         context.replicated("v", String.class, "").update(_ -> LARGE_VALUE);
                     case EFFECT_RESULT ->
-                        context.sideEffect("load", String.class, _ -> LARGE_VALUE).call();
+                        context
+                            .sideEffect("load", String.class, _ -> LARGE_VALUE)
+                            .withTimeout(Duration.ofMinutes(10))
+                            .call();
                     case CHILD_RESULT ->
                         context
                             .startChild(CHILD, context.workflowId() + "/c", LARGE_VALUE)
@@ -350,6 +355,7 @@ class RunMemoryTest extends Scenarios {
                         "call",
                         String.class,
                         effect -> servedIds.add(effect.workflowId()) ? "" + input.length() : "")
+                    .withTimeout(Duration.ofMinutes(10))
                     .withLimit("q")
                     .call());
     assertAccepted(testCluster, new Request.PutQueue("q", QueueLimits.atMost(1), false, "put"));

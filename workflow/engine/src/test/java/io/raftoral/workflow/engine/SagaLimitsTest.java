@@ -9,7 +9,9 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -17,34 +19,24 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A saga is compensated when its run times out or reaches the journal limit. */
-@ParameterizedClass(name = "edition {0}")
-@ValueSource(ints = {1, 3})
 class SagaLimitsTest {
   private static final long HOUR = 3_600_000;
 
-  @Parameter int edition;
-
   private TestCluster cluster = TestCluster.of(1);
 
-  private void start(WorkflowCode<String, String> code, boolean newestFormat, long timeoutMs) {
-    var type = WorkflowType.of("w", 1, String.class, String.class, code);
-    start(newestFormat, timeoutMs, edition == 3 && newestFormat ? SingleAttempts.of(type) : type);
+  private void start(WorkflowCode<String, String> code, long timeoutMs) {
+    start(timeoutMs, RacingCluster.type(code));
   }
 
-  private void start(boolean newestFormat, long timeoutMs, WorkflowType<?, ?>... types) {
+  private void start(long timeoutMs, WorkflowType<?, ?>... types) {
     cluster =
         TestCluster.of(
             3, config -> config.withLimits(RunLimits.DEFAULT.withMaxJournal(100)), types);
     cluster.elect(1);
     cluster.settle();
-    if (newestFormat) {
-      cluster.announceAll();
-    }
+
     CompletableFuture<Answer> start =
         cluster
             .engine(1)
@@ -96,7 +88,7 @@ class SagaLimitsTest {
 
   @Test
   void anOpenSagaIsCompensatedWhenTheRunTimesOut() {
-    start((context, input) -> charge(context, Duration.ofDays(1)), true, 10_000);
+    start((context, input) -> charge(context, Duration.ofDays(1)), 10_000);
     cluster.advance(9_000);
     assertThat(calls()).containsExactly("charge");
     cluster.advance(2_000);
@@ -106,7 +98,7 @@ class SagaLimitsTest {
 
   @Test
   void aSuspendedRunsSagaIsCompensatedWhenTheRunTimesOut() {
-    start((context, input) -> charge(context, Duration.ofDays(1)), true, 10 * HOUR);
+    start((context, input) -> charge(context, Duration.ofDays(1)), 10 * HOUR);
     cluster.advance(9 * HOUR);
     assertThat(cluster.engine(1).status().asleepRuns()).isEqualTo(1);
     cluster.advance(HOUR + 2_000);
@@ -116,7 +108,7 @@ class SagaLimitsTest {
 
   @Test
   void aNewLeaderCompensatesTheSagaOfATimedOutRun() {
-    start((context, input) -> charge(context, Duration.ofDays(1)), true, 10_000);
+    start((context, input) -> charge(context, Duration.ofDays(1)), 10_000);
     cluster.advance(9_000);
     cluster.crash(1);
     cluster.runtime.pass(5_000);
@@ -136,16 +128,10 @@ class SagaLimitsTest {
           try {
             return charge(context, Duration.ofDays(1));
           } catch (WorkflowCancelledException ignored) {
-            // Later editions allow only shielded waits after a cancellation.
-            if (edition == 1) {
-              context.sleep(Duration.ofDays(1));
-            } else {
-              context.shielded(() -> context.sleep(Duration.ofDays(1)));
-            }
+            context.shielded(() -> context.sleep(Duration.ofDays(1)));
             return "too late";
           }
         },
-        true,
         10_000);
     cluster.advance(HOUR);
     assertThat(calls()).containsExactly("charge", "refund");
@@ -165,7 +151,6 @@ class SagaLimitsTest {
             call(context, "late");
           }
         },
-        true,
         10_000);
     cluster.advance(10_100);
     assertThat(calls()).containsExactly("charge");
@@ -183,15 +168,17 @@ class SagaLimitsTest {
           }
           return "too late";
         },
-        true,
         10_000);
     cluster.advance(20_000);
     assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
   @Test
-  void aRunOfTheFirstFormatEndsAtOnce() {
-    start((context, input) -> charge(context, Duration.ofDays(1)), false, 10_000);
+  void aStoredFormat1RunEndsAtOnce() {
+    start(
+        10_000,
+        RacingCluster.type((context, _) -> charge(context, Duration.ofDays(1)))
+            .withOldRules(OldRules.THREADS.inFormat(Format.FIRST)));
     cluster.advance(10_100);
     assertThat(calls()).containsExactly("charge");
     assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
@@ -209,7 +196,7 @@ class SagaLimitsTest {
 
   @Test
   void aSagaIsCompensatedWhenItsJournalIsFull() {
-    start((context, input) -> endlessSaga(context), true, HOUR);
+    start((context, input) -> endlessSaga(context), HOUR);
     assertThat(calls().stream().filter("charge"::equals)).hasSize(98);
     assertThat(calls().stream().filter("refund"::equals))
         .as("refunds, including one for the charge that exceeded the limit")
@@ -231,7 +218,6 @@ class SagaLimitsTest {
                       });
                   return endlessSaga(context);
                 }),
-        true,
         HOUR);
     assertThat(calls()).hasSizeLessThan(200);
     assertRunEnded(RunStatus.FAILED, LimitExceededException.class);
@@ -262,7 +248,7 @@ class SagaLimitsTest {
                   }
                   return in;
                 });
-    start(true, HOUR, WorkflowType.of("w", 1, String.class, String.class, code), child);
+    start(HOUR, WorkflowType.of("w", 1, String.class, String.class, code), child);
     cluster.advance(5_000);
 
     assertThat(cluster.describe(2, "w").failureType()).endsWith("LimitExceededException");

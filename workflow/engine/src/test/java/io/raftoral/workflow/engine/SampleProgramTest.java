@@ -3,12 +3,14 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.wire.Answer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -41,6 +43,8 @@ class SampleProgramTest {
                               }
                               return "answer " + attempt;
                             })
+                        .withTimeout(Duration.ofMinutes(10))
+                        .withRetry(RetryPolicy.NONE)
                         .call();
                 result.set(answer);
                 return answer;

@@ -1,31 +1,22 @@
 package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.tuple;
 
-import io.raftoral.proto.v1.ClientProto;
-import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.ScheduleSkips;
-import io.raftoral.workflow.wire.ScheduleWindow;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,23 +31,22 @@ class ScheduleSkipsTest {
   private static final long MINUTE = 60_000;
   private static final long HOUR = 60 * MINUTE;
   private static final ScheduleTiming HOURLY = ScheduleTiming.every(Duration.ofHours(1));
-  private static final ScheduleTiming LAST_DAY = ScheduleTiming.cron("0 6 L * *", ZoneId.of("UTC"));
+
   private static final int STUCK = 1_000_000;
 
   /** Runs for the number of minutes in its input, even if it is cancelled. */
   private static final WorkflowType<Integer, Integer> JOB =
       WorkflowType.of(
-              "job",
-              1,
-              Integer.class,
-              Integer.class,
-              (context, minutes) -> {
-                context.shielded(() -> context.sleep(Duration.ofMinutes(minutes)));
-                return minutes;
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "job",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, minutes) -> {
+            context.shielded(() -> context.sleep(Duration.ofMinutes(minutes)));
+            return minutes;
+          });
 
-  private TestCluster cluster = TestCluster.of(3, JOB);
+  private final TestCluster cluster = TestCluster.of(3, JOB);
   private int requests;
 
   @Test
@@ -156,98 +146,6 @@ class ScheduleSkipsTest {
         .allMatch(end -> end.status() == RunStatus.TIMED_OUT)
         .allMatch(end -> (end.endedMs() - end.dueMs()) / MINUTE == 30);
     assertDoesNotWarn();
-  }
-
-  @Test
-  void anOlderFormatRefusesARunTimeoutAndStoresNoSkips() {
-    cluster = TestCluster.of(3, JOB.withOldRules(OldRules.EDITION_1));
-    cluster.elect(1);
-    cluster.settle();
-    Schedule schedule = schedule(HOURLY, OverlapPolicy.SKIP, STUCK);
-
-    assertThat(put(schedule.withRunTimeoutMs(MINUTE)).exceptionNow())
-        .hasMessageContaining("with a run timeout needs every member");
-
-    assertThat(put(schedule)).isCompleted();
-    cluster.advance(3 * HOUR);
-    assertThat(status().skippedDueTimes()).isEqualTo(2);
-    assertThat(stored().encode().hasSkips()).isFalse();
-  }
-
-  @Test
-  void anOlderFormatRefusesAStartAnEndAndExtendedCronExpressions() {
-    cluster = TestCluster.of(3, JOB.withOldRules(OldRules.EDITION_1));
-    cluster.elect(1);
-    cluster.settle();
-    Schedule hourly = schedule(HOURLY, OverlapPolicy.SKIP, 1);
-
-    assertThat(
-            List.of(
-                hourly.withWindow(new ScheduleWindow(Instant.EPOCH, null)),
-                hourly.withWindow(new ScheduleWindow(null, Instant.EPOCH)),
-                schedule(LAST_DAY, OverlapPolicy.SKIP, 1)))
-        .allSatisfy(
-            each ->
-                assertThat(put(each).exceptionNow()).hasMessageContaining("needs every member"));
-  }
-
-  @Test
-  void fullNamesNeedFormat10AndAnOlderClientGetsNoNextTime() throws Exception {
-    ScheduleTiming fridays = ScheduleTiming.cron("0 6 * * FRIDAY", ZoneOffset.UTC);
-    start(schedule(fridays, OverlapPolicy.SKIP, 1));
-    Request list =
-        decode(
-            ClientProto.Request.newBuilder()
-                .setAskSchedules(ClientProto.AskSchedules.newBuilder().setKnowsExtendedCron(true)));
-    assertThat(
-            ((Answer.Schedules) cluster.engine(1).views().answer((Request.Read) list)).schedules())
-        .extracting(Schedule::timing, each -> each.progress().nextMs())
-        .containsExactly(tuple(fridays, Schedule.NEVER));
-
-    cluster = new RacingCluster(Format.NINTH, JOB).nodes;
-    assertThat(put(schedule(fridays, OverlapPolicy.SKIP, 1)).exceptionNow())
-        .hasMessageContaining("needs every member")
-        .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.retryable()).isFalse());
-    assertThat(put(schedule(LAST_DAY, OverlapPolicy.SKIP, 1))).isCompleted();
-  }
-
-  @Test
-  void anOldClientListsAnExtendedScheduleAndKeepsItsStartAndEndWhenSavingIt() throws Exception {
-    ScheduleWindow window =
-        new ScheduleWindow(Instant.EPOCH, Instant.parse("2999-01-01T00:00:00Z"));
-    start(schedule(LAST_DAY, OverlapPolicy.SKIP, 1).withWindow(window));
-
-    Request list =
-        decode(
-            ClientProto.Request.newBuilder()
-                .setAskSchedules(ClientProto.AskSchedules.getDefaultInstance()));
-    Schedule seen =
-        ((Answer.Schedules) cluster.engine(1).views().answer((Request.Read) list))
-            .schedules()
-            .getFirst();
-    assertThat(seen.timing()).isEqualTo(LAST_DAY);
-    assertThat(seen.progress().nextMs()).isEqualTo(Schedule.NEVER);
-
-    Schedule edited = schedule(LAST_DAY, OverlapPolicy.ALLOW, 1);
-    Request save =
-        decode(
-            ClientProto.Request.newBuilder()
-                .setCreateSchedule(
-                    WorkflowProto.CreateSchedule.newBuilder()
-                        .setSchedule(edited.encode())
-                        .setRequestId("old")
-                        .setReplace(true)
-                        .setSeen(seen.revision())));
-    assertThat(execute((Request.Command) save)).isCompleted();
-    assertThat(stored().sameAs(edited.withWindow(window))).isTrue();
-
-    assertThat(put(edited)).isCompleted();
-    assertThat(stored().window()).isEqualTo(ScheduleWindow.ALWAYS);
-  }
-
-  private static Request decode(ClientProto.Request.Builder request) throws Exception {
-    return ClientCodec.decodeCall(request.build().toByteArray()).request();
   }
 
   private static Schedule schedule(ScheduleTiming timing, OverlapPolicy overlap, int minutes) {

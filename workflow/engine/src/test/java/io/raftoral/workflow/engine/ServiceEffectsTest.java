@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.Delivery;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
@@ -40,7 +39,7 @@ class ServiceEffectsTest {
   record Receipt(String id) {}
 
   interface Store<T> {
-    @SideEffect
+    @SideEffect(timeout = "10m")
     T load(String id);
   }
 
@@ -57,7 +56,7 @@ class ServiceEffectsTest {
       return cents + notes.length;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void mail(String to) {
       ledger.add("mail " + to);
     }
@@ -75,19 +74,19 @@ class ServiceEffectsTest {
       return new Receipt(id);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     private void decline() {
       ledger.add("attempt " + Workflow.attempt());
       throw new IllegalArgumentException("declined");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     static void audit(Bank bank) {
       bank.mail("auditor");
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class EveryCall {
     private final Bank bank;
 
@@ -179,8 +178,9 @@ class ServiceEffectsTest {
     cluster.assertNeverBlocked();
   }
 
-  /** In edition 1, the branch's read of a handler's field selects the THREADS scheduler. */
-  abstract static class Campaign {
+  /** Under THREADS, the branch does not see the handler's assignment. */
+  @DistributedWorkflow
+  static class Campaign {
     private final Account account;
     @Replicated private boolean stopped;
 
@@ -205,28 +205,17 @@ class ServiceEffectsTest {
     }
   }
 
-  @DistributedWorkflow(name = "campaign")
-  static class Before extends Campaign {
-    Before(Account account) {
-      super(account);
-    }
-  }
-
-  @DistributedWorkflow(name = "campaign", edition = 2)
-  static class After extends Campaign {
-    After(Account account) {
-      super(account);
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(ints = {Format.FIFTH, Format.NEWEST})
-  void openRunsKeepThePlainCallAndTheirSchedulerWhenTheTypeMovesToEditionTwo(int format) {
+  void aStoredThreadsRunKeepsThePlainCallAndItsScheduler(int format) {
     Account account = new Account(ledger);
     DeployedCluster cluster =
-        new DeployedCluster(OwnersMode.EVERY_NODE, format, WorkflowType.of(Before.class, account));
+        new DeployedCluster(
+            OwnersMode.EVERY_NODE,
+            WorkflowType.of(Campaign.class, account)
+                .withOldRules(OldRules.THREADS.inFormat(format)));
     cluster.start("old", "'old'");
-    cluster.deploy(WorkflowType.of(After.class, account));
+    cluster.deploy(WorkflowType.of(Campaign.class, account));
     cluster.start("new", "'new'");
     cluster.signal("old", "stop", "true");
     cluster.signal("new", "stop", "true");
@@ -273,7 +262,7 @@ class ServiceEffectsTest {
     }
 
     @Override
-    @SideEffect(name = "mail")
+    @SideEffect(timeout = "10m", name = "mail")
     void send(String to) {
       account.mail(to);
     }
@@ -286,7 +275,7 @@ class ServiceEffectsTest {
     }
   }
 
-  @DistributedWorkflow(name = "mailing", edition = 2)
+  @DistributedWorkflow(name = "mailing", edition = 3)
   static class ServiceEffect extends Mailing {
     ServiceEffect(Account account) {
       super(account);
@@ -295,16 +284,13 @@ class ServiceEffectsTest {
 
   @ParameterizedTest
   @ValueSource(classes = {OwnEffect.class, PlainCall.class})
-  void editionTwoCodeRecordsTheNewCallsOfAnEditionOneRun(Class<?> before) {
+  void aStoredEdition1RunRecordsItsNewCallsIfTheClassOptsIn(Class<?> before) {
     Account account = new Account(ledger);
-    for (Scheduling scheduling : List.of(Scheduling.COOPERATIVE, Scheduling.THREADS)) {
+    for (OldRules rules : List.of(OldRules.EDITION_1, OldRules.THREADS)) {
       ledger.clear();
       DeployedCluster cluster =
           new DeployedCluster(
-              OwnersMode.EVERY_NODE,
-              WorkflowType.of(before, account)
-                  .withOldRules(
-                      scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
+              OwnersMode.EVERY_NODE, WorkflowType.of(before, account).withOldRules(rules));
       var after = WorkflowType.of(ServiceEffect.class, account);
       cluster.start("a", "'a'");
       cluster.deploy(after);
@@ -322,16 +308,17 @@ class ServiceEffectsTest {
   }
 
   @Test
-  void aPlainCallWarnsThatItsCorrectionNeedsANewVersion() {
+  void aStoredEdition1RunWarnsOfItsPlainCall() {
     DeployedCluster cluster =
         new DeployedCluster(
-            OwnersMode.EVERY_NODE, WorkflowType.of(Before.class, new Account(ledger)));
+            OwnersMode.EVERY_NODE,
+            WorkflowType.of(Campaign.class, new Account(ledger)).withOldRules(OldRules.EDITION_1));
     cluster.start("a", "'a'");
     cluster.three.advance(2_000);
 
     assertThat(cluster.three.engine(1).views().answer(new Request.Describe("a")))
         .asString()
-        .contains("mail() belongs to a service", "In a new version of the type");
+        .contains("mail() belongs to a service", "New runs record the call as a step");
   }
 
   @Test
@@ -339,7 +326,7 @@ class ServiceEffectsTest {
     Account retrying =
         new Account(ledger) {
           @Override
-          @SideEffect(retry = @Retry(attempts = 3))
+          @SideEffect(timeout = "10m", retry = @Retry(attempts = 3))
           void mail(String to) {}
         };
     assertThatThrownBy(() -> WorkflowType.of(ServiceEffect.class, retrying))
@@ -347,7 +334,7 @@ class ServiceEffectsTest {
   }
 
   @Test
-  void aHandlerDuringARecordedCallDoesNotMakeItLookSkipped() {
+  void aHandlerDuringARecordedCallOfAStoredEdition1RunDoesNotMakeItLookSkipped() {
     DeployedCluster cluster =
         new DeployedCluster(
             OwnersMode.EVERY_NODE,
@@ -381,7 +368,7 @@ class ServiceEffectsTest {
     cluster.assertNeverBlocked();
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow(edition = 3)
   static class Notified {
     private final Account account;
     @Replicated private String note = "";
@@ -405,11 +392,11 @@ class ServiceEffectsTest {
     @SideEffect(timeout = "soon")
     void late();
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     Thread thread();
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class BadOption {
     private final Invalid service;
 
@@ -422,7 +409,7 @@ class ServiceEffectsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class BadResult {
     private final Invalid service;
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import java.time.DayOfWeek;
@@ -50,7 +49,7 @@ class SetValuesTest {
       shipment.parcels.add(parcel);
     }
     WorkflowType<String, String> type =
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) -> {
               Shipment loaded = context.sideEffect("load", Shipment.class, _ -> shipment).call();
               int count = 0;
@@ -97,7 +96,7 @@ class SetValuesTest {
       Function<String, T> create,
       Function<T, String> name,
       List<String> shipped) {
-    return Rules.EDITION_2.type(
+    return RacingCluster.type(
         (context, _) -> {
           int count = 0;
           for (T item :

@@ -45,6 +45,7 @@ class ShadowCleanupTest extends Scenarios {
           for (int step = 0; step < STEPS; step++) {
             context
                 .sideEffect("step", String.class, _ -> "")
+                .withTimeout(Duration.ofMinutes(10))
                 .withNoOp(_ -> shadowedSteps.incrementAndGet())
                 .call();
           }
@@ -125,6 +126,7 @@ class ShadowCleanupTest extends Scenarios {
                                     cluster.get().runtime.block();
                                   }
                                 })
+                            .withTimeout(Duration.ofMinutes(10))
                             .call())));
 
     assertThat(threads).hasValue(0);
@@ -171,7 +173,10 @@ class ShadowCleanupTest extends Scenarios {
               Callable<String> readingBranch =
                   () -> {
                     context.sleep(Duration.ofSeconds(3));
-                    context.sideEffect("step", String.class, _ -> "").call();
+                    context
+                        .sideEffect("step", String.class, _ -> "")
+                        .withTimeout(Duration.ofMinutes(10))
+                        .call();
                     return context.all(List.of(waitingBranch)).getFirst();
                   };
               return countThread(

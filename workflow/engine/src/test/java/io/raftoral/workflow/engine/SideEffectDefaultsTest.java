@@ -21,20 +21,20 @@ class SideEffectDefaultsTest {
     throw new IllegalStateException(String.valueOf(Workflow.attempt()));
   }
 
-  @SideEffectDefaults(retry = @Retry(attempts = 4))
+  @SideEffectDefaults(timeout = "1m", retry = @Retry(attempts = 4))
   interface Bank {
     @SideEffect
     void charge();
   }
 
   static class Mail {
-    @SideEffect
+    @SideEffect(totalTimeout = "1m")
     void send() {
       failAttempt();
     }
   }
 
-  @SideEffectDefaults(retry = @Retry(attempts = 2))
+  @SideEffectDefaults(timeout = "1m", retry = @Retry(attempts = 2))
   abstract static class Root {}
 
   abstract static class Base extends Root {
@@ -44,7 +44,7 @@ class SideEffectDefaultsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   @SideEffectDefaults(
       timeout = "1m",
       finishOnCancel = true,
@@ -86,7 +86,7 @@ class SideEffectDefaultsTest {
       failAttempt();
     }
 
-    @SideEffect(timeout = "", finishOnCancel = false)
+    @SideEffect(timeout = "", heartbeatTimeout = "1m", finishOnCancel = false)
     static void step(Order woven) {
       failAttempt();
     }
@@ -105,9 +105,9 @@ class SideEffectDefaultsTest {
     cluster.settle();
     cluster.announceAll();
     cluster.submit("Order", "w", "null");
-    cluster.advance(60_000);
+    cluster.advance(120_000);
 
-    assertThat(cluster.describe(1, "w").result()).isEqualTo("\"3 1 3 1 2 4 1\"");
+    assertThat(cluster.describe(1, "w").result()).isEqualTo("\"3 1 3 1 2 4 6\"");
   }
 
   @SideEffectDefaults(timeout = "1s")
@@ -122,14 +122,14 @@ class SideEffectDefaultsTest {
         .hasMessageContaining("ConfiguredBank.charge would be ignored");
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   @SideEffectDefaults(timeout = "1m", finishOnCancel = true)
   static class Unbounded {
     public void run() {
       step();
     }
 
-    @SideEffect(timeout = "")
+    @SideEffect(timeout = "", heartbeatTimeout = "1m")
     void step() {}
   }
 

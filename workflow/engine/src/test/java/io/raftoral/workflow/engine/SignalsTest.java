@@ -6,8 +6,9 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
 @Tag("quick")
-class SignalsTest extends SchedulerScenarios {
+class SignalsTest extends Scenarios {
   @Test
   void signalsAreReceivedOnceAndInOrderDespiteFailures() {
     everywhere(
@@ -120,33 +121,42 @@ class SignalsTest extends SchedulerScenarios {
   }
 
   @Test
-  void aSignalToAnUnknownWorkflowIsRejectedAndOnlyCooperativeHandlersMayWait() {
-    TestCluster testCluster =
-        started(
-            (context, input) -> {
-              context.onSignal("bad", String.class, value -> context.sleep(Duration.ofSeconds(1)));
-              context.await(() -> false);
-              return "";
-            });
-    CompletableFuture<?> unknownIdResponse =
-        testCluster
-            .engine(1)
-            .requests()
-            .execute(new Request.Signal("nobody", "r", "a", json("1"), false));
-    testCluster.settle();
-    assertThat(unknownIdResponse.exceptionNow())
+  void aSignalToAnUnknownWorkflowIsRejected() {
+    CompletableFuture<?> response = sent(three(CHILD), "a", "r", "x", false);
+
+    assertThat(response.exceptionNow())
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("no workflow");
+  }
 
-    send(testCluster, "bad", "r", "x", false);
-    if (cooperative) {
-      assertThat(testCluster.describe(2, "w").activities())
-          .extracting(RunActivity::kind)
-          .containsExactly("condition", "timer");
-      return;
-    }
-    assertThat(testCluster.describe(2, "w").failureMessage()).contains("handler of \"bad\"");
-    CompletableFuture<?> late = sent(testCluster, "bad", "r2", "x", false);
+  private static String sleepInHandler(WorkflowContext context, String input) {
+    context.onSignal("nap", String.class, _ -> context.sleep(Duration.ofSeconds(1)));
+    context.await(() -> false);
+    return "";
+  }
+
+  @Test
+  void aHandlerMayWait() {
+    TestCluster testCluster = started(SignalsTest::sleepInHandler);
+
+    send(testCluster, "nap", "r", "x", false);
+
+    assertThat(testCluster.describe(2, "w").activities())
+        .extracting(RunActivity::kind)
+        .containsExactly("condition", "timer");
+  }
+
+  @Test
+  void aHandlerThatWaitsFailsAStoredThreadsRun() {
+    TestCluster testCluster =
+        three(type(SignalsTest::sleepInHandler).withOldRules(OldRules.THREADS));
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+
+    send(testCluster, "nap", "r", "x", false);
+
+    assertThat(testCluster.describe(2, "w").failureMessage()).contains("handler of \"nap\"");
+    CompletableFuture<?> late = sent(testCluster, "nap", "r2", "x", false);
     assertThat(((RefusedException) late.exceptionNow()).code())
         .isEqualTo(RefusedException.Code.RUN_ENDED);
   }

@@ -6,6 +6,7 @@ import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -68,17 +69,17 @@ class SlowReadsTest extends Scenarios {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void newBranchesSeeEntriesAppliedDuringTheirFork(int read) {
+  void newBranchesOfAStoredThreadsRunSeeEntriesAppliedDuringTheirFork(int read) {
     TestCluster testCluster =
         three(
-            type(
-                (context, _) ->
+            type((context, _) ->
                     String.join(
                         " ",
                         context.all(
                             List.of(
                                 () -> atMostOnceEffect(context),
-                                () -> effect(context, "a") + effect(context, "b"))))));
+                                () -> effect(context, "a") + effect(context, "b")))))
+                .withOldRules(OldRules.THREADS));
     stallAtRead(testCluster, read);
     testCluster.submit("w", "w", "\"in\"");
     testCluster.advance(100);

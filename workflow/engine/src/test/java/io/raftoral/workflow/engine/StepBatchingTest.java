@@ -7,11 +7,11 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consecutive workflow steps are batched into one command when that adds no delay. */
 class StepBatchingTest {
@@ -41,7 +41,10 @@ class StepBatchingTest {
                 startCluster(
                     type(
                         (context, input) ->
-                            context.sideEffect("e", String.class, effect -> "paid").call()))))
+                            context
+                                .sideEffect("e", String.class, effect -> "paid")
+                                .withTimeout(Duration.ofMinutes(10))
+                                .call()))))
         .as("the outcome is batched with the run's completion")
         .isEqualTo(withoutEffect);
     int atMostOnce =
@@ -51,6 +54,7 @@ class StepBatchingTest {
                     (context, input) ->
                         context
                             .sideEffect("e", String.class, effect -> "paid")
+                            .withTimeout(Duration.ofMinutes(10))
                             .withDelivery(Delivery.AT_MOST_ONCE)
                             .call())));
     assertThat(atMostOnce)
@@ -64,7 +68,11 @@ class StepBatchingTest {
         startCluster(
             type(
                 (context, input) -> {
-                  String paid = context.sideEffect("e", String.class, effect -> "paid").call();
+                  String paid =
+                      context
+                          .sideEffect("e", String.class, effect -> "paid")
+                          .withTimeout(Duration.ofMinutes(10))
+                          .call();
                   while (!paid.isEmpty()) {
                     // Simulate a long computation that does not call the engine.
                     currentCluster.get().runtime.block();
@@ -77,8 +85,8 @@ class StepBatchingTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1,false", "1,true", "2,false", "2,true"})
-  void fiveEffectsWithAssignmentsTakeSixCommands(int edition, boolean hasHandler) {
+  @ValueSource(booleans = {false, true})
+  void fiveEffectsWithAssignmentsTakeSixCommands(boolean hasHandler) {
     WorkflowType<String, String> type =
         type(
             (context, input) -> {
@@ -88,13 +96,17 @@ class StepBatchingTest {
                 context.onSignal("note", String.class, last::set);
               }
               for (int step = 1; step <= 5; step++) {
-                last.set(context.sideEffect("e", String.class, _ -> "paid").call());
+                last.set(
+                    context
+                        .sideEffect("e", String.class, _ -> "paid")
+                        .withTimeout(Duration.ofMinutes(10))
+                        .call());
                 status.set(step);
               }
               return input;
             });
-    TestCluster cluster = startCluster(type.withOldRules(OldRules.ofEdition(edition)));
-    cluster.announceAll();
+    TestCluster cluster = startCluster(type);
+
     cluster.advance(1_000);
 
     assertThat(countProposalsOfOneRun(cluster)).isEqualTo(6);

@@ -7,7 +7,6 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.ParentClosePolicy;
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
@@ -24,7 +23,6 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Update;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
@@ -43,7 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The options that edition 3 gives to side effects and children whose code states none. */
+/** The default options of side effects and children whose code states none. */
 class StepDefaultsTest {
   private static final long FOUR_HOURS_MS = Duration.ofHours(4).toMillis();
 
@@ -108,7 +106,7 @@ class StepDefaultsTest {
     }
   }
 
-  @DistributedWorkflow(name = "w", edition = 3)
+  @DistributedWorkflow(name = "w")
   static class Caller {
     private final Steps steps;
 
@@ -149,13 +147,13 @@ class StepDefaultsTest {
 
   private RacingCluster call(String step) {
     RacingCluster cluster =
-        new RacingCluster(Format.NEWEST, DeployedCluster.build(Caller.class, new Steps(service)));
+        new RacingCluster(DeployedCluster.build(Caller.class, new Steps(service)));
     cluster.deployed.start("w", "'" + step + "'");
     return cluster;
   }
 
-  private static WorkflowType<String, String> type(int edition, WorkflowCode<String, String> code) {
-    return RacingCluster.Rules.EDITION_2.type(code).withOldRules(OldRules.ofEdition(edition));
+  private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
+    return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
   private Effect<String> step(WorkflowContext context) {
@@ -220,14 +218,14 @@ class StepDefaultsTest {
   @Test
   void aPlainStepWithoutATimeLimitBlocksItsRunUntilOneIsDeployed() {
     service.isDown = false;
-    RacingCluster cluster = RacingCluster.running(type(3, (context, _) -> step(context).call()));
+    RacingCluster cluster = RacingCluster.running(type((context, _) -> step(context).call()));
     cluster.nodes.advance(2_000);
 
     assertThat(service.calls).isEmpty();
     assertThat(cluster.deployed.problems("w").getFirst()).contains("charge", "withTimeout");
 
     cluster.deployed.deploy(
-        type(3, (context, _) -> step(context).withHeartbeatTimeout(SECOND).call()));
+        type((context, _) -> step(context).withHeartbeatTimeout(SECOND).call()));
     assertThat(cluster.run().result()).isEqualTo("\"ok\"");
   }
 
@@ -235,7 +233,6 @@ class StepDefaultsTest {
   void aPlainStepDeclaresBusinessFailuresWithoutAPolicy() {
     RacingCluster.running(
             type(
-                3,
                 (context, _) -> {
                   try {
                     return step(context)
@@ -256,36 +253,26 @@ class StepDefaultsTest {
     WorkflowType<String, String> job =
         TaskType.of("w", String.class, String.class)
             .withRetry(RetryPolicy.exponential(2, SECOND))
-            .asJob((_, _) -> service.call())
-            .withEdition(3);
+            .asJob((_, _) -> service.call());
 
     assertThat(RacingCluster.running(job).finish().summary().status()).isEqualTo(RunStatus.FAILED);
     assertThat(service.calls).map(EffectContext::idempotencyKey).hasSize(2).doesNotHaveDuplicates();
   }
 
-  private WorkflowType<String, String> edition2() {
-    return type(
-        2,
-        (context, _) ->
-            step(context)
-                .withRetry(
-                    new RetryPolicy(
-                        3, Duration.ofMinutes(1), Duration.ofMinutes(1), List.of(), List.of()))
-                .call());
-  }
-
-  private WorkflowType<String, String> edition3() {
-    return type(3, (context, _) -> step(context).withTimeout(SECOND).call());
-  }
-
   @ParameterizedTest
   @ValueSource(ints = {Format.EIGHTH, Format.NEWEST})
-  void anOpenRunGetsTheDefaultsAndOneKeyFromTheDeployedCode(int format) {
-    RacingCluster cluster = new RacingCluster(format, edition2()).start();
-    cluster.deployed.deployTo(1, format, edition3());
-    cluster.deployed.deployTo(2, format, edition3());
+  void aStoredEdition2RunGetsTheDefaultsAndOneKeyIfTheCodeOptsIn(int format) {
+    RetryPolicy thrice =
+        new RetryPolicy(3, Duration.ofMinutes(1), Duration.ofMinutes(1), List.of(), List.of());
+    RacingCluster cluster =
+        RacingCluster.running(
+            type((context, _) -> step(context).withRetry(thrice).call())
+                .withOldRules(OldRules.EDITION_2.inFormat(format)));
+    var optedIn = type((context, _) -> step(context).withTimeout(SECOND).call()).withEdition(3);
+    cluster.deployed.deployTo(1, optedIn);
+    cluster.deployed.deployTo(2, optedIn);
     cluster.nodes.advance(90_000);
-    cluster.deployed.deployTo(3, format, edition3());
+    cluster.deployed.deployTo(3, optedIn);
     service.isDown = false;
     cluster.nodes.advance(120_000);
 
@@ -295,21 +282,6 @@ class StepDefaultsTest {
     assertThat(service.calls.stream().skip(1).map(EffectContext::idempotencyKey))
         .hasSizeGreaterThan(3)
         .containsOnly(service.calls.get(1).attemptKey());
-  }
-
-  @Test
-  void anEdition3RunKeepsItsKeyThroughARollback() {
-    RacingCluster cluster = RacingCluster.running(edition3());
-    cluster.deployed.deployTo(1, edition2());
-    service.isDown = false;
-    cluster.deployed.deploy(edition2());
-    cluster.nodes.advance(120_000);
-
-    cluster.assertResult("ok");
-    assertThat(service.calls)
-        .map(EffectContext::idempotencyKey)
-        .hasSizeGreaterThan(1)
-        .containsOnly(service.calls.getFirst().operationKey());
   }
 
   static Stream<Arguments> failuresOfAtMostOnceSteps() {
@@ -328,27 +300,32 @@ class StepDefaultsTest {
   @ParameterizedTest
   @MethodSource("failuresOfAtMostOnceSteps")
   void aFailureOfAnAtMostOnceStepIsVerifiedUnlessItIsDefinite(
-      RuntimeException failure, boolean isVerified, boolean warnsInEdition2) {
+      RuntimeException failure, boolean isVerified) {
     service.failure = failure;
     String original = failure.getClass().getName();
 
-    runAtMostOnce(3, Verified.happened("found")).assertResult(isVerified ? "found" : original);
+    runAtMostOnce(OldRules.NONE, Verified.happened("found"))
+        .assertResult(isVerified ? "found" : original);
 
-    RacingCluster unknown = runAtMostOnce(3, Verified.unknown());
+    RacingCluster unknown = runAtMostOnce(OldRules.NONE, Verified.unknown());
     unknown.assertResult(original);
     assertThat(unknown.warningKinds().contains(RunWarning.OUTCOME_UNKNOWN)).isEqualTo(isVerified);
-
-    RacingCluster older = runAtMostOnce(2, Verified.happened("found"));
-    older.assertResult(original);
-    assertThat(older.warningKinds().contains(RunWarning.OUTCOME_UNKNOWN))
-        .isEqualTo(warnsInEdition2);
   }
 
-  private RacingCluster runAtMostOnce(int edition, Verified<String> verdict) {
+  @ParameterizedTest
+  @MethodSource("failuresOfAtMostOnceSteps")
+  void aStoredEdition2RunAtMostWarnsOfSuchAFailure(
+      RuntimeException failure, boolean isVerified, boolean warns) {
+    service.failure = failure;
+
+    RacingCluster older = runAtMostOnce(OldRules.EDITION_2, Verified.happened("found"));
+    older.assertResult(failure.getClass().getName());
+    assertThat(older.warningKinds().contains(RunWarning.OUTCOME_UNKNOWN)).isEqualTo(warns);
+  }
+
+  private RacingCluster runAtMostOnce(OldRules rules, Verified<String> verdict) {
     return RacingCluster.running(
-        type(
-            edition,
-            (context, _) -> {
+        type((context, _) -> {
               try {
                 return step(context)
                     .withDelivery(Delivery.AT_MOST_ONCE)
@@ -360,36 +337,36 @@ class StepDefaultsTest {
               } catch (SideEffectFailedException failed) {
                 return failed.failureType();
               }
-            }));
+            })
+            .withOldRules(rules));
   }
 
   @ParameterizedTest
   @CsvSource({
-    "3, returns, CANCELLED, child-cancelled",
-    "3, continues, CANCELLED, child-cancelled",
-    "3, shields, CANCELLED, child-cancelled",
-    "3, states TERMINATE, TERMINATED, ",
-    "2, returns, TERMINATED, code"
+    "returns, CANCELLED, child-cancelled",
+    "continues, CANCELLED, child-cancelled",
+    "shields, CANCELLED, child-cancelled",
+    "states TERMINATE, TERMINATED, "
   })
-  void theEndOfAParentLetsItsChildCompensate(
-      int edition, String parent, RunStatus status, String warning) {
+  void theEndOfAParentLetsItsChildCompensate(String parent, RunStatus status, String warning) {
+
     service.isDown = false;
     WorkflowType<String, String> child =
-        RacingCluster.Rules.EDITION_2
-            .type(
-                "child",
-                (context, _) ->
-                    Workflow.saga(
-                        saga -> {
-                          saga.compensateWith(() -> step(context).withTimeout(SECOND).call());
-                          context.sleep(Duration.ofDays(1));
-                          return "";
-                        }))
-            .withOldRules(OldRules.ofEdition(edition));
+        WorkflowType.<String, String>of(
+            "child",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                Workflow.saga(
+                    saga -> {
+                      saga.compensateWith(() -> step(context).withTimeout(SECOND).call());
+                      context.sleep(Duration.ofDays(1));
+                      return "";
+                    }));
     RacingCluster cluster =
         RacingCluster.running(
             type(
-                edition,
                 (context, input) -> {
                   if (input.equals("next")) {
                     return "done";
@@ -413,38 +390,5 @@ class StepDefaultsTest {
     if (!parent.equals("continues")) {
       assertThat(cluster.warningKinds()).isEqualTo(Stream.ofNullable(warning).toList());
     }
-  }
-
-  @Test
-  void runsKeepEdition2UntilEveryMemberDeclaresEdition3() {
-    service.isDown = false;
-    RacingCluster cluster = new RacingCluster(Format.EIGHTH, edition2());
-    cluster.deployed.deployTo(1, edition3());
-    cluster.deployed.deployTo(2, edition3());
-    cluster.deployed.start("early", "''");
-    cluster.deployed.deployTo(3, edition3());
-    cluster.deployed.start("late", "''");
-
-    assertThat(Stream.of("early", "late"))
-        .map(id -> cluster.nodes.engine(3).views().answer(new Request.Describe(id, 0)))
-        .map(answer -> ((Answer.Described) answer).edition())
-        .containsExactly(2, 3);
-  }
-
-  @Test
-  void startsAreRefusedWhileAMemberOfRelease080LacksTheType() {
-    RacingCluster cluster =
-        new RacingCluster(Format.EIGHTH, RacingCluster.Rules.EDITION_2.type("other", (_, _) -> ""));
-    cluster.deployed.deployTo(1, edition3());
-    cluster.deployed.deployTo(2, edition3());
-
-    var start = cluster.propose(new Request.Start("w", 1, "w", DeployedCluster.json("''")));
-    cluster.nodes.settle();
-
-    assertThat(start.exceptionNow())
-        .hasMessageContaining("not registered on n3")
-        .isInstanceOfSatisfying(
-            RefusedException.class,
-            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.UNAVAILABLE));
   }
 }

@@ -14,12 +14,10 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,7 +47,7 @@ class StepResourcesTest {
     Duration hour = Duration.ofHours(1);
     RacingCluster run =
         RacingCluster.running(
-            Rules.EDITION_2.type(
+            RacingCluster.type(
                 (context, _) -> {
                   for (int i = 0; i < 200; i++) {
                     step(context).withHeartbeatTimeout(hour).withTimeout(hour).call();
@@ -85,9 +83,7 @@ class StepResourcesTest {
 
   private RacingCluster startWithoutLease(UnaryOperator<Effect<String>> options) {
     RacingCluster run =
-        new RacingCluster(
-            Format.NEWEST,
-            Rules.EDITION_2.type((context, _) -> options.apply(step(context)).call()));
+        new RacingCluster(RacingCluster.type((context, _) -> options.apply(step(context)).call()));
     run.deployed.execute(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "put"));
     run.nodes.node(1).group.lease(Long.MIN_VALUE);
     run.start().nodes.advance(2_000);
@@ -221,7 +217,7 @@ class StepResourcesTest {
           return "";
         };
     var child =
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             "child",
             (context, _) -> {
               context.onSignal(
@@ -230,7 +226,7 @@ class StepResourcesTest {
               return context.sideEffect("ship", String.class, slow).call();
             });
     var parent =
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) -> {
               context.startChild(child, "c", "");
               return context
@@ -269,10 +265,9 @@ class StepResourcesTest {
   @Test
   void anUnreadableSignalBlocksTheRunOnlyAfterItsAtMostOnceStep() {
     List<World> world = new ArrayList<>();
-    var first =
-        Rules.EDITION_2.type((context, _) -> chargeWithHandler(context, String.class, world));
+    var first = RacingCluster.type((context, _) -> chargeWithHandler(context, String.class, world));
     var incompatible =
-        Rules.EDITION_2.type((context, _) -> chargeWithHandler(context, Integer.class, world));
+        RacingCluster.type((context, _) -> chargeWithHandler(context, Integer.class, world));
     RacingCluster run = RacingCluster.running(first);
     world.add(run.nodes.world);
     run.nodes.world.block();
@@ -320,7 +315,7 @@ class StepResourcesTest {
 
   private static TestCluster start(
       UnaryOperator<EngineConfig> config, WorkflowCode<String, String> code) {
-    TestCluster nodes = TestCluster.of(2, config, Rules.EDITION_2.type(code));
+    TestCluster nodes = TestCluster.of(2, config, RacingCluster.type(code));
     nodes.elect(1);
     nodes.settle();
     nodes.announceAll();

@@ -14,10 +14,10 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.client.Requester;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -28,8 +28,6 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restarts runs at the suggested point, and checks which calls that executes. */
@@ -88,7 +86,7 @@ class SuggestedRestartTest {
   }
 
   private void run(WorkflowType<?, ?>... types) {
-    cluster = new RacingCluster(Format.NEWEST, types);
+    cluster = new RacingCluster(types);
     cluster.start().finish();
   }
 
@@ -107,10 +105,9 @@ class SuggestedRestartTest {
         .hasMessageContainingAll(reason);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aRefundedOrderIsChargedAgainAfterEachRestart(Rules rules) {
-    run(rules.type(this::order));
+  @Test
+  void aRefundedOrderIsChargedAgainAfterEachRestart() {
+    run(RacingCluster.type(this::order));
     assertThat(client.restartPlan("w", 0).steps())
         .map(step -> step.name() + " " + step.state())
         .containsExactly(
@@ -122,11 +119,10 @@ class SuggestedRestartTest {
     assertRestartCalls("charge", "ship");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void nestedSagasInBranchesOfAContinuedRunAreRepeatedTogether(Rules rules) {
+  @Test
+  void nestedSagasInBranchesOfAContinuedRunAreRepeatedTogether() {
     run(
-        rules.type(
+        RacingCluster.type(
             (context, input) ->
                 input.isEmpty()
                     ? context.continueAsNew(call(context, "first run"))
@@ -143,11 +139,10 @@ class SuggestedRestartTest {
     assertRestartCalls("reserve", "charge", "ship");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aCancelledSagaIsRepeated(Rules rules) {
+  @Test
+  void aCancelledSagaIsRepeated() {
     run(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga ->
@@ -156,20 +151,18 @@ class SuggestedRestartTest {
     assertRestartCalls("charge");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aFailedCompensationIsRetriedAlone(Rules rules) {
+  @Test
+  void aFailedCompensationIsRetriedAlone() {
     failing.add("undo charge");
-    run(rules.type(this::order));
+    run(RacingCluster.type(this::order));
     assertRestartCalls("undo charge");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aPartlyUndoneSagaHasNoSafePoint(Rules rules) {
+  @Test
+  void aPartlyUndoneSagaHasNoSafePoint() {
     failing.add("undo charge");
     run(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga ->
@@ -179,11 +172,10 @@ class SuggestedRestartTest {
     assertRefused("w", "charge (position 2) would run again");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aSagaStepWithoutACompensationIsNotRepeated(Rules rules) {
+  @Test
+  void aSagaStepWithoutACompensationIsNotRepeated() {
     run(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga ->
@@ -195,73 +187,82 @@ class SuggestedRestartTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.THIRD, Format.FIFTH})
-  void aSagaThatAnEarlierReleaseRecordedHasNoSafePoint(int format) {
-    cluster = new RacingCluster(format, Rules.THREADS.type(this::order)).start();
+  void aStoredSagaWithoutCompensationMarksHasNoSafePoint(int format) {
+    cluster =
+        RacingCluster.running(
+            RacingCluster.type(this::order).withOldRules(OldRules.THREADS.inFormat(format)));
     assertRefused("w", "undo charge (position 4) ran after the failure", "charge (position 2)");
   }
 
-  @ParameterizedTest
-  @CsvSource({"EDITION_1, 5", "EDITION_1, 6", "EDITION_2, 6"})
-  void cleanupOutsideASagaIsAWarningInEdition1(Rules rules, int format) {
-    cluster =
-        new RacingCluster(
-                format,
-                rules.type(
-                    (context, _) -> {
-                      try {
-                        return call(context, "charge") + call(context, "ship");
-                      } finally {
-                        call(context, "notify");
-                      }
-                    }))
-            .start();
-    assertThat(client.restartPlan("w", 0).warning()).contains("notify", "may have undone");
-    if (rules.includeEdition2()) {
-      assertRefused("w", "notify");
-    } else {
-      assertThat(client.restartPoint("w")).isEqualTo(1);
-    }
+  @Test
+  void cleanupOutsideASagaHasNoSafePoint() {
+    run(
+        RacingCluster.type(
+            (context, _) -> {
+              try {
+                return call(context, "charge") + call(context, "ship");
+              } finally {
+                call(context, "notify");
+              }
+            }));
+
+    assertDoubt("w", "may have undone");
+    assertRefused("w", "notify");
+  }
+
+  @Test
+  void aTerminatedSubscriptionIsNotRewoundToACaughtFailure() {
+    assertSubscriptionResumes(OldRules.NONE);
   }
 
   @ParameterizedTest
-  @CsvSource({"THREADS, 3", "EDITION_1, 5", "THREADS, 6", "EDITION_2, 6"})
-  void aTerminatedSubscriptionIsNotRewoundToACaughtFailure(Rules rules, int format) {
-    cluster =
-        new RacingCluster(
-                format,
-                rules.type(
-                    (context, _) -> {
-                      String plan;
-                      try {
-                        plan = call(context, "upgrade");
-                      } catch (SideEffectFailedException declined) {
-                        plan = "basic";
-                      }
-                      for (int month = 2; month <= 4; month++) {
-                        context.sleep(MONTH);
-                        call(context, plan + month);
-                      }
-                      return plan;
-                    }))
-            .start();
-    cluster.finish();
+  @ValueSource(ints = {Format.THIRD, Format.SIXTH})
+  void aStoredThreadsSubscriptionIsNotRewoundToACaughtFailure(int format) {
+    assertSubscriptionResumes(OldRules.THREADS.inFormat(format));
+  }
+
+  private void assertSubscriptionResumes(OldRules rules) {
+    run(
+        RacingCluster.type(
+                (context, _) -> {
+                  String plan;
+                  try {
+                    plan = call(context, "upgrade");
+                  } catch (SideEffectFailedException declined) {
+                    plan = "basic";
+                  }
+                  for (int month = 2; month <= 4; month++) {
+                    context.sleep(MONTH);
+                    call(context, plan + month);
+                  }
+                  return plan;
+                })
+            .withOldRules(rules));
     client.terminate("w", "by mistake");
     assertRestartCalls("basic4");
   }
 
   @ParameterizedTest
-  @CsvSource({"EDITION_1, 5, upgrade", "EDITION_2, 6, upgrade", "EDITION_2, 6, charge"})
-  void anUpdateAtTheEndOfTheJournalIsNotRepeated(Rules rules, int format, String effect) {
+  @ValueSource(strings = {"upgrade", "charge"})
+  void anUpdateAtTheEndOfTheJournalIsNotRepeated(String effect) {
+    assertUpdateIsNotRepeated(OldRules.NONE, effect);
+  }
+
+  @Test
+  void anUpdateAtTheEndOfAStoredJournalWithoutHandlerMarksIsNotRepeated() {
+    assertUpdateIsNotRepeated(OldRules.EDITION_1.inFormat(Format.FIFTH), "upgrade");
+  }
+
+  private void assertUpdateIsNotRepeated(OldRules rules, String effect) {
     cluster =
-        new RacingCluster(
-                format,
-                rules.type(
+        RacingCluster.running(
+            RacingCluster.type(
                     (context, _) -> {
                       context.onUpdate(
                           "buy", String.class, String.class, (String name) -> call(context, name));
                       return context.receive("go", String.class);
-                    }))
-            .start();
+                    })
+                .withOldRules(rules));
     cluster.propose(
         new Request.Signal("w", "u", "buy", DeployedCluster.json("'" + effect + "'"), true));
     cluster.finish();
@@ -270,11 +271,10 @@ class SuggestedRestartTest {
     assertRestartCalls();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void anEffectThatIsStillRetryingStartsAgain(Rules rules) {
+  @Test
+  void anEffectThatIsStillRetryingStartsAgain() {
     run(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 call(context, "charge")
                     + context
@@ -289,10 +289,10 @@ class SuggestedRestartTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aLaterFailureWithTheSameMessageDoesNotRepeatACharge(boolean inChild) {
-    var child = Rules.EDITION_2.type("child", (context, _) -> call(context, "upgrade"));
+    var child = RacingCluster.type("child", (context, _) -> call(context, "upgrade"));
     run(
         child,
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) -> {
               try {
                 return call(context, "upgrade");
@@ -314,7 +314,7 @@ class SuggestedRestartTest {
   @Test
   void theSuccessfulBranchesOfAFailedForkAreNotRepeated() {
     run(
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) ->
                 context.all(List.of("charge", "ship"), 1, name -> call(context, name)).toString()));
     assertRefused("w", "charge (position 2) would run again");
@@ -323,7 +323,7 @@ class SuggestedRestartTest {
   @Test
   void anEffectThatIsInFlightOrTimedOutIsNotRepeated() {
     run(
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) ->
                 context
                     .sideEffect(
@@ -341,47 +341,46 @@ class SuggestedRestartTest {
     assertRefused("w", "charge", "may have succeeded");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aRestartAcceptsThePlannedPositionOfARunWithOpenBranches(Rules rules) {
-    run(
-        rules.type(
-            (context, _) ->
-                context.all(List.of("validate"), name -> call(context, name)).toString()
-                    + context.all(
-                        List.of("charge"),
-                        name -> {
-                          call(context, name);
-                          context.sleep(Duration.ofDays(1));
-                          return name;
-                        })));
-    if (rules == Rules.THREADS) {
-      assertRefused("w", "forked at position 3 were not joined");
-      client.restart("w", client.restartPlan("w", 0).position());
-      cluster.finish();
-      assertThat(ledger).containsExactly("validate", "charge", "charge");
-    } else {
-      assertRestartCalls();
-    }
+  private String sleepInBranch(WorkflowContext context, String input) {
+    return context.all(List.of("validate"), name -> call(context, name)).toString()
+        + context.all(
+            List.of("charge"),
+            name -> {
+              call(context, name);
+              context.sleep(Duration.ofDays(1));
+              return name;
+            });
   }
 
-  private void assertDoubt(Rules rules, String id, long position, String reason) {
+  @Test
+  void aRestartAcceptsThePlannedPositionOfARunWithOpenBranches() {
+    run(RacingCluster.type(this::sleepInBranch));
+
+    assertRestartCalls();
+  }
+
+  @Test
+  void aStoredThreadsRunWithOpenBranchesRestartsBeforeTheirFork() {
+    run(RacingCluster.type(this::sleepInBranch).withOldRules(OldRules.THREADS));
+
+    assertRefused("w", "forked at position 3 were not joined");
+    client.restart("w", client.restartPlan("w", 0).position());
+    cluster.finish();
+    assertThat(ledger).containsExactly("validate", "charge", "charge");
+  }
+
+  private void assertDoubt(String id, String reason) {
     assertThat(client.restartPlan(id, 0).warning()).contains(reason);
-    if (rules.includeEdition2()) {
-      assertRefused(id, reason);
-    } else {
-      assertThat(client.restartPoint(id)).isEqualTo(position);
-    }
+    assertRefused(id, reason);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aStepBeforeItsSagaIsNotSilentlyKept(Rules rules) {
-    var child = rules.type("child", (context, _) -> call(context, "ship"));
+  @Test
+  void aStepBeforeItsSagaIsNotSilentlyKept() {
+    var child = RacingCluster.type("child", (context, _) -> call(context, "ship"));
     for (String failure : List.of("effect", "later effect", "child", "code")) {
       run(
           child,
-          rules.type(
+          RacingCluster.type(
               (context, _) ->
                   call(context, "charge")
                       + context.saga(
@@ -395,15 +394,14 @@ class SuggestedRestartTest {
                               default -> throw new IllegalStateException();
                             };
                           })));
-      assertDoubt(rules, "w", 1, "may have undone effect charge");
+      assertDoubt("w", "may have undone effect charge");
     }
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void theCompensationOfALaterFailedStepRaisesNoDoubt(Rules rules) {
+  @Test
+  void theCompensationOfALaterFailedStepRaisesNoDoubt() {
     run(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 call(context, "validate")
                     + context.saga(
@@ -425,26 +423,24 @@ class SuggestedRestartTest {
         .call();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void anEffectInFlightAtATerminationIsNotSilentlyRepeated(Rules rules) {
-    run(rules.type(this::hang));
+  @Test
+  void anEffectInFlightAtATerminationIsNotSilentlyRepeated() {
+    run(RacingCluster.type(this::hang));
     client.terminate("w", "stuck");
     assertThat(cluster.finish().failureMessage()).isEqualTo("stuck");
-    assertDoubt(rules, "w", 0, "in flight");
+    assertDoubt("w", "in flight");
 
-    var child = rules.type("child", this::hang);
-    run(child, rules.type((context, _) -> context.startChild(child, "c", "").result()));
+    var child = RacingCluster.type("child", this::hang);
+    run(child, RacingCluster.type((context, _) -> context.startChild(child, "c", "").result()));
     client.terminate("w", "stuck");
-    assertDoubt(rules, "c", 0, "in flight");
-    assertDoubt(rules, "w", 1, "that child was terminated");
+    assertDoubt("c", "in flight");
+    assertDoubt("w", "that child was terminated");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aTimeoutRaisesADoubtOnlyDuringAnEffect(Rules rules) {
+  @Test
+  void aTimeoutRaisesADoubtOnlyDuringAnEffect() {
     var type =
-        rules.type(
+        RacingCluster.type(
             (context, input) ->
                 input.equals("busy") ? hang(context, input) : context.receive("go", String.class));
     run(type);
@@ -453,16 +449,15 @@ class SuggestedRestartTest {
     }
     cluster.nodes.advance(60_000);
     client.terminate("w", "asleep");
-    assertDoubt(rules, "busy", 0, "in flight when the run ended");
+    assertDoubt("busy", "in flight when the run ended");
     assertThat(client.restartPlan("idle", 0).warning()).isEmpty();
     assertThat(client.restartPlan("w", 0).warning()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aTimeoutThatOvertakesARefusedOutcomeRaisesADoubt(Rules rules) {
+  @Test
+  void aTimeoutThatOvertakesARefusedOutcomeRaisesADoubt() {
     var type =
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context
                         .sideEffect(
@@ -474,7 +469,7 @@ class SuggestedRestartTest {
                             })
                         .call()
                     + context.receive("go", String.class));
-    cluster = new RacingCluster(Format.NEWEST, type);
+    cluster = new RacingCluster(type);
     client.start(type, "w", "", StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(5)));
     cluster.nodes.advance(4_999);
     cluster.nodes.node(1).group.mode(TestGroup.Mode.APPEND);
@@ -482,22 +477,21 @@ class SuggestedRestartTest {
 
     assertThat(ledger).containsExactly("charge");
     assertThat(client.restartPlan("w", 0).steps()).isEmpty();
-    assertDoubt(rules, "w", 0, "in flight when the run ended");
+    assertDoubt("w", "in flight when the run ended");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChildsFailureIsKeptSilentlyOnlyIfItWasHandled(Rules rules) {
-    var child = rules.type("child", (context, name) -> call(context, name));
-    run(child, rules.type((context, _) -> context.startChild(child, "c", "ship").result()));
+  @Test
+  void aChildsFailureIsKeptSilentlyOnlyIfItWasHandled() {
+    var child = RacingCluster.type("child", (context, name) -> call(context, name));
+    run(child, RacingCluster.type((context, _) -> context.startChild(child, "c", "ship").result()));
     assertThat(client.restartPlan("w", 0).steps())
         .map(step -> step.state().name())
         .containsExactly("FAILED");
-    assertDoubt(rules, "w", 2, "would end it again");
+    assertDoubt("w", "would end it again");
 
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) -> {
               try {
                 return context
@@ -513,7 +507,7 @@ class SuggestedRestartTest {
 
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) -> {
               try {
                 return context.startChild(child, "c", "upgrade").result();
@@ -527,7 +521,7 @@ class SuggestedRestartTest {
   @Test
   void aCancellationIsNotSilentlyKept() {
     run(
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) -> call(context, "charge") + context.receive("go", String.class)));
     cluster.cancel();
     assertRefused("w", "the cancellation at position 2");
@@ -536,7 +530,7 @@ class SuggestedRestartTest {
   @Test
   void aFailureThatTheCodeOnlyTranslatesIsRetried() {
     run(
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) -> {
               try {
                 return call(context, "charge") + call(context, "ship");
@@ -547,13 +541,12 @@ class SuggestedRestartTest {
     assertRestartCalls("ship");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChildThatFailedASagaIsRestartedThroughItsParent(Rules rules) {
-    var child = rules.type("child", (context, _) -> call(context, "ship"));
+  @Test
+  void aChildThatFailedASagaIsRestartedThroughItsParent() {
+    var child = RacingCluster.type("child", (context, _) -> call(context, "ship"));
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga ->
@@ -563,11 +556,10 @@ class SuggestedRestartTest {
     assertRestartCalls("charge", "ship");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChildThatWasCompensatedWithItsParentIsNotKept(Rules rules) {
+  @Test
+  void aChildThatWasCompensatedWithItsParentIsNotKept() {
     var child =
-        rules.type(
+        RacingCluster.type(
             "child",
             (context, _) ->
                 context.saga(
@@ -575,7 +567,7 @@ class SuggestedRestartTest {
                         undoable(context, saga, "charge") + context.receive("go", String.class)));
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) -> {
               var payment = context.startChild(child, "c", "");
               context.sleep(MONTH);
@@ -586,13 +578,13 @@ class SuggestedRestartTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"THREADS, true", "EDITION_1, false", "EDITION_2, true", "EDITION_2, false"})
-  void aChargeIsUndoneOnlyOnceItsRefundingChildHasCompleted(Rules rules, boolean awaited) {
+  @ValueSource(booleans = {false, true})
+  void aChargeIsUndoneOnlyOnceItsRefundingChildHasCompleted(boolean awaited) {
     failing.add("refund");
-    var child = rules.type("child", (context, _) -> call(context, "refund"));
+    var child = RacingCluster.type("child", (context, _) -> call(context, "refund"));
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -616,11 +608,10 @@ class SuggestedRestartTest {
     assertRestartCalls("charge", "ship");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChildWhoseEffectTimedOutIsNotRepeated(Rules rules) {
+  @Test
+  void aChildWhoseEffectTimedOutIsNotRepeated() {
     var child =
-        rules.type(
+        RacingCluster.type(
             "child",
             (context, _) ->
                 context
@@ -636,7 +627,7 @@ class SuggestedRestartTest {
                     .call());
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga ->
@@ -645,27 +636,25 @@ class SuggestedRestartTest {
     assertRefused("w", "child-start c (position 2) would run again");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChildThatEndedWithItsParentsTimeoutIsNotSilentlyKept(Rules rules) {
-    var child = rules.type("child", (context, _) -> context.receive("go", String.class));
+  @Test
+  void aChildThatEndedWithItsParentsTimeoutIsNotSilentlyKept() {
+    var child = RacingCluster.type("child", (context, _) -> context.receive("go", String.class));
     var parent =
-        rules.type(
+        RacingCluster.type(
             (context, name) ->
                 name.isEmpty() ? name : context.startChild(child, name, "").result());
     run(child, parent);
     client.start(parent, "p", "c", StartOptions.DEFAULT.withTimeout(MONTH));
     cluster.finish();
-    assertDoubt(rules, "p", 1, "would be kept, although that child was");
+    assertDoubt("p", "would be kept, although that child was");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChildIsLeftToItsRestartedParent(Rules rules) {
-    var child = rules.type("child", (context, _) -> call(context, "ship"));
+  @Test
+  void aChildIsLeftToItsRestartedParent() {
+    var child = RacingCluster.type("child", (context, _) -> call(context, "ship"));
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -680,13 +669,12 @@ class SuggestedRestartTest {
     assertThat(ledger).containsExactly("charge", "undo charge", "charge", "ship");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void anAbandonedChildOfAContinuedParentRaisesNoDoubt(Rules rules) {
-    var child = rules.type("child", (context, _) -> call(context, "ship"));
+  @Test
+  void anAbandonedChildOfAContinuedParentRaisesNoDoubt() {
+    var child = RacingCluster.type("child", (context, _) -> call(context, "ship"));
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, input) -> {
               if (input.isEmpty()) {
                 var _ = context.startChild(child, "c", "", ParentClosePolicy.ABANDON);
@@ -697,26 +685,24 @@ class SuggestedRestartTest {
     assertThat(client.restartPlan("c", 0).warning()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void anEffectThatAFailedBranchInterruptedIsNotSilentlyRepeated(Rules rules) {
+  @Test
+  void anEffectThatAFailedBranchInterruptedIsNotSilentlyRepeated() {
     run(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context
                     .all(
                         List.of("charge", "ship"),
                         name -> name.equals("ship") ? call(context, name) : hang(context, name))
                     .toString()));
-    assertDoubt(rules, "w", 0, "interrupted");
+    assertDoubt("w", "interrupted");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void anInterruptedSagaStepIsRepeatedOnlyIfItWasCompensated(Rules rules) {
+  @Test
+  void anInterruptedSagaStepIsRepeatedOnlyIfItWasCompensated() {
     for (boolean compensated : List.of(false, true)) {
       run(
-          rules.type(
+          RacingCluster.type(
               (context, input) ->
                   context.saga(
                       saga -> {
@@ -731,18 +717,17 @@ class SuggestedRestartTest {
       if (compensated) {
         assertThat(client.restartPlan("w", 0).warning()).isEmpty();
       } else {
-        assertDoubt(rules, "w", 0, "interrupted");
+        assertDoubt("w", "interrupted");
       }
     }
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aChildWhoseEffectWasInterruptedIsNotRepeated(Rules rules) {
-    var child = rules.type("child", this::hang);
+  @Test
+  void aChildWhoseEffectWasInterruptedIsNotRepeated() {
+    var child = RacingCluster.type("child", this::hang);
     run(
         child,
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga -> {

@@ -75,17 +75,17 @@ class SuspendOnTest {
       return place;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void charge() {
       world.add("charge");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void refund() {
       world.add("refund");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m", notOn = NullPointerException.class)
     String ship(String address) {
       if (address.isEmpty()) {
         throw new NullPointerException("no address");
@@ -145,11 +145,15 @@ class SuspendOnTest {
         (context, input) ->
             context.saga(
                 saga -> {
-                  context.sideEffect("charge", Boolean.class, call -> world.add("charge")).call();
+                  context
+                      .sideEffect("charge", Boolean.class, call -> world.add("charge"))
+                      .withTimeout(Duration.ofMinutes(10))
+                      .call();
                   saga.compensateWith(
                       () -> {
                         context
                             .sideEffect("refund", Boolean.class, call -> world.add("refund"))
+                            .withTimeout(Duration.ofMinutes(10))
                             .call();
                         context.receive("refunded", String.class);
                       });
@@ -221,6 +225,7 @@ class SuspendOnTest {
                                           bank[0].call(call);
                                           return "charged";
                                         })
+                                    .withTimeout(Duration.ofMinutes(10))
                                     .withDelivery(Delivery.AT_MOST_ONCE)
                                     .call(),
                             () -> {
@@ -295,7 +300,7 @@ class SuspendOnTest {
       call("work");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void call(String what) {
       world.add(what);
     }

@@ -14,6 +14,7 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
 import io.raftoral.workflow.wire.Format;
@@ -25,7 +26,6 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests retention with the expiry index, which lists finished runs in the order of their end times.
- * The index exists from {@link Format#FIFTH} on.
  */
 class TimeOrderedExpiryTest {
   private static final long RETENTION_MS = 10_000;
@@ -44,7 +44,12 @@ class TimeOrderedExpiryTest {
             }
             var done = context.replicated("done", Integer.class, 0);
             for (int step = 0; step < steps; step++) {
-              done.set(done.get() + context.sideEffect("step", Integer.class, _ -> 1).call());
+              done.set(
+                  done.get()
+                      + context
+                          .sideEffect("step", Integer.class, _ -> 1)
+                          .withTimeout(Duration.ofMinutes(10))
+                          .call());
             }
             return done.get();
           });
@@ -91,23 +96,26 @@ class TimeOrderedExpiryTest {
   }
 
   @Test
-  void runsThatFinishedBeforeTheUpgradeAreMigratedAndExpireOnTime() {
-    TestCluster threeNodes = newCluster(3, POLICY);
-    threeNodes.node(3).format = Format.FOURTH;
-    start(threeNodes);
+  void storedFormat4RunsExpireOnTime() {
+    var older = STEPS.withOldRules(OldRules.EDITION_1.inFormat(Format.FOURTH));
+    TestCluster threeNodes =
+        start(TestCluster.unopened(3, config -> config.withRetention(POLICY), older));
     completeRuns(threeNodes, "expired", 20, 0);
     threeNodes.advance(2 * RETENTION_MS);
-    assertThat(threeNodes.engine(1).views().format()).isEqualTo(Format.FOURTH);
+
     assertFinishedRuns(threeNodes, 0);
     completeRuns(threeNodes, "old", 200, 0);
 
-    threeNodes.crash(3);
-    threeNodes.node(3).format = Format.NEWEST;
-    threeNodes.restart(3);
+    for (int node = 1; node <= 3; node++) {
+      threeNodes.crash(node);
+      threeNodes.node(node).registered = List.of(STEPS);
+      threeNodes.restart(node);
+    }
+    threeNodes.elect(1);
     threeNodes.settle();
     threeNodes.announceAll();
     threeNodes.advance(RETENTION_MS / 2);
-    assertThat(threeNodes.engine(1).views().format()).isEqualTo(Format.NEWEST);
+
     completeRuns(threeNodes, "new", 1, 0);
     assertFinishedRuns(threeNodes, 201);
     threeNodes.advance(RETENTION_MS * 3 / 4);

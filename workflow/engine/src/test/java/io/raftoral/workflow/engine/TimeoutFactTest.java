@@ -6,9 +6,7 @@ import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.base.HistoryFacts;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import java.net.SocketTimeoutException;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
@@ -40,8 +38,7 @@ class TimeoutFactTest {
   private RestartFacts factsAfter(Exception failure, Envelopes envelopes) {
     cluster.racing =
         new RacingCluster(
-            Format.NEWEST,
-            Rules.EDITION_2.type(
+            RacingCluster.type(
                 (context, _) ->
                     context
                         .sideEffect(

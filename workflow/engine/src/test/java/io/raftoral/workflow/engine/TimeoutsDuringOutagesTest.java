@@ -14,7 +14,7 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
@@ -39,14 +39,14 @@ class TimeoutsDuringOutagesTest {
   private final List<String> ledger = new ArrayList<>();
   private boolean serviceIsUp;
 
-  private static RacingCluster start(int format, WorkflowType<?, ?>... types) {
-    RacingCluster cluster = new RacingCluster(format, types);
+  private static RacingCluster start(WorkflowType<?, ?>... types) {
+    RacingCluster cluster = new RacingCluster(types);
     cluster.deployed.execute(new Request.Start("w", 0, "w", DeployedCluster.json("''"), MINUTE_MS));
     return cluster;
   }
 
   private static RacingCluster start(WorkflowCode<String, String> code) {
-    return start(Format.NEWEST, Rules.EDITION_2.type(code));
+    return start(RacingCluster.type(code));
   }
 
   private static void stopAllNodesFor(RacingCluster cluster, long ms) {
@@ -82,29 +82,34 @@ class TimeoutsDuringOutagesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "EDITION_2, 7, nothing",
-    "EDITION_2, 7, failover",
-    "EDITION_2, 7, restart",
-    "EDITION_2, 7, fork",
-    "EDITION_2, 7, short",
-    "EDITION_2, 6, nothing",
-    "EDITION_1, 5, failover",
-    "THREADS, 7, fork"
-  })
-  void aCompensationKeepsRetryingBeyondTheHour(Rules rules, int format, String variant) {
+  @ValueSource(strings = {"nothing", "failover", "restart", "fork", "short"})
+  void aCompensationKeepsRetryingBeyondTheHour(String variant) {
+    assertCompensationRetries(OldRules.NONE, variant);
+  }
+
+  @Test
+  void aStoredRunWithoutCompensationMarksKeepsRetryingBeyondTheHour() {
+    assertCompensationRetries(OldRules.EDITION_1.inFormat(Format.FIFTH), "failover");
+  }
+
+  @Test
+  void aStoredThreadsRunKeepsRetryingBeyondTheHour() {
+    assertCompensationRetries(OldRules.THREADS, "fork");
+  }
+
+  private void assertCompensationRetries(OldRules rules, String variant) {
     RetryPolicy retry = variant.equals("short") ? RetryPolicy.exponential(1_000, SECOND) : PATIENT;
     RacingCluster cluster =
         start(
-            format,
-            rules.type(
-                (context, _) -> {
-                  Callable<String> refund =
-                      () -> service(context, "refund").withRetry(retry).call();
-                  return undoAtTimeout(
-                      context,
-                      variant.equals("fork") ? () -> context.all(List.of(refund)) : refund);
-                }));
+            RacingCluster.type(
+                    (context, _) -> {
+                      Callable<String> refund =
+                          () -> service(context, "refund").withRetry(retry).call();
+                      return undoAtTimeout(
+                          context,
+                          variant.equals("fork") ? () -> context.all(List.of(refund)) : refund);
+                    })
+                .withOldRules(rules));
     cluster.nodes.advance(80 * MINUTE_MS);
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
     switch (variant) {
@@ -122,29 +127,21 @@ class TimeoutsDuringOutagesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "EDITION_2, 7, nothing",
-    "EDITION_2, 7, short",
-    "EDITION_2, 7, grandchild",
-    "EDITION_2, 7, failover",
-    "EDITION_2, 7, queue",
-    "EDITION_2, 6, restart",
-    "THREADS, 7, short",
-    "EDITION_1, 5, grandchild"
-  })
-  void aCompensationKeepsWaitingForAChildThatRetries(Rules rules, int format, String variant) {
+  @ValueSource(strings = {"nothing", "short", "grandchild", "failover", "queue", "restart"})
+  void aCompensationKeepsWaitingForAChildThatRetries(String variant) {
     RetryPolicy retry =
         variant.equals("short")
             ? RetryPolicy.exponential(10_000, SECOND).withMaxBackoff(Duration.ofSeconds(15))
             : PATIENT;
     var refund =
-        rules.type(
+        RacingCluster.type(
             "refund",
             (context, _) -> service(context, "refund").withRetry(retry).withLimit("bank").call());
-    var middle = rules.type("middle", (context, _) -> context.startChild(refund, "g", "").result());
+    var middle =
+        RacingCluster.type("middle", (context, _) -> context.startChild(refund, "g", "").result());
     var child = variant.equals("grandchild") ? middle : refund;
     var order =
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 undoAtTimeout(
                     context,
@@ -153,7 +150,7 @@ class TimeoutsDuringOutagesTest {
                       context.sleep(Duration.ofMinutes(50));
                       return call(context, ledger, "release");
                     }));
-    RacingCluster cluster = start(format, order, middle, refund);
+    RacingCluster cluster = start(order, middle, refund);
     cluster.deployed.execute(new Request.PutQueue("bank", QueueLimits.NONE, false, "put"));
     if (variant.equals("queue")) {
       cluster.deployed.execute(
@@ -237,16 +234,16 @@ class TimeoutsDuringOutagesTest {
 
     cluster.assertResult("ship");
     assertThat(ledger).containsExactly("ship");
-    assertThat(cluster.warningKinds()).containsExactly(RunWarning.UNHANDLED_MESSAGE);
+    assertThat(cluster.warningKinds())
+        .containsExactly(RunWarning.OUTCOME_UNKNOWN, RunWarning.UNHANDLED_MESSAGE);
+    assertThat(cluster.warnings("w").getFirst().message()).contains("XXX");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aResultThatTheTimeoutHasChangedIsNotKept(Rules rules) {
+  @Test
+  void aResultThatTheTimeoutHasChangedIsNotKept() {
     RacingCluster cluster =
         start(
-            Format.NEWEST,
-            rules.type(
+            RacingCluster.type(
                 (context, _) -> {
                   Callable<String> swallowing =
                       () -> {
@@ -285,17 +282,11 @@ class TimeoutsDuringOutagesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "EDITION_2, 1, false",
-    "EDITION_2, 3, false",
-    "EDITION_2, 1, true",
-    "THREADS, 2, false",
-    "EDITION_1, 2, true"
-  })
-  void aDescendantWaitsForItsOverdueAncestor(Rules rules, int depth, boolean clockJumps) {
+  @CsvSource({"1, false", "3, false", "1, true", "2, true"})
+  void aDescendantWaitsForItsOverdueAncestor(int depth, boolean clockJumps) {
     List<WorkflowType<String, String>> types = new ArrayList<>();
     types.add(
-        rules.type(
+        RacingCluster.type(
             "shipment",
             (context, _) -> {
               context.sleep(Duration.ofSeconds(5));
@@ -304,22 +295,22 @@ class TimeoutsDuringOutagesTest {
     for (int level = 1; level < depth; level++) {
       var child = types.getLast();
       types.add(
-          rules.type(
+          RacingCluster.type(
               "level" + level,
               (context, _) -> context.startChild(child, child.name(), "").result()));
     }
     var child = types.getLast();
-    var refund = rules.type("refund", (context, _) -> call(context, ledger, "refund"));
+    var refund = RacingCluster.type("refund", (context, _) -> call(context, ledger, "refund"));
     types.add(refund);
     types.add(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context.saga(
                     saga -> {
                       saga.compensateWith(() -> context.startChild(refund, "refund", "").result());
                       return context.startChild(child, child.name(), "").result();
                     })));
-    RacingCluster cluster = start(Format.NEWEST, types.toArray(WorkflowType<?, ?>[]::new));
+    RacingCluster cluster = start(types.toArray(WorkflowType<?, ?>[]::new));
     if (clockJumps) {
       cluster.nodes.runtime.jump(2 * MINUTE_MS);
     } else {

@@ -74,7 +74,7 @@ class ToleratedChangesTest {
       return Workflow.receive("ship", String.class);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void mail(String from) {}
   }
 
@@ -183,7 +183,7 @@ class ToleratedChangesTest {
   }
 
   private static <T> String load(WorkflowContext context, Class<T> type, T value) {
-    context.sideEffect("load", type, call -> value).call();
+    context.sideEffect("load", type, call -> value).withTimeout(Duration.ofMinutes(10)).call();
     return ship(context);
   }
 
@@ -349,7 +349,7 @@ class ToleratedChangesTest {
       return Workflow.receive("ship", String.class);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void mail(String from) {}
   }
 

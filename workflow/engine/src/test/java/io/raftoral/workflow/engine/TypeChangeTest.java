@@ -73,7 +73,7 @@ class TypeChangeTest {
       String type, String value, @Nullable String problem) {
     check(
         """
-        @SideEffect %s fetch() { return %s; }
+        @SideEffect(timeout = "1m") %s fetch() { return %s; }
         public String run(int in) { return finish(fetch()); }
         """
             .formatted(type, value),
@@ -101,7 +101,8 @@ class TypeChangeTest {
         public enum Code { [A|B] }
         public record Detail(String [text|body]) {}
         public static class Declined extends RuntimeException { %s; }
-        @SideEffect String charge() { throw new Declined(); }
+        @SideEffect(timeout = "1m", retry = @Retry(attempts = 1, backoff = "0s"))
+        String charge() { throw new Declined(); }
         public String run(int in) {
           try { return charge(); } catch (Declined e) { return finish(e.%s); }
         }
@@ -117,7 +118,8 @@ class TypeChangeTest {
     check(
         """
         public static class Declined extends RuntimeException { int [code|reason] = 51; }
-        @SideEffect String charge() { throw new IllegalStateException(new Declined()); }
+        @SideEffect(timeout = "1m", retry = @Retry(attempts = 1, backoff = "0s"))
+        String charge() { throw new IllegalStateException(new Declined()); }
         public String run(int in) {
           try { return charge(); }
           catch (IllegalStateException e) { return finish(((Declined) e.getCause()).[code|reason]); }
@@ -138,7 +140,7 @@ class TypeChangeTest {
       String type, String body, @Nullable String problem) {
     check(
         """
-        @SideEffect %s fetch() { %s }
+        @SideEffect(timeout = "1m") %s fetch() { %s }
         public String run(int in) { fetch(); return finish(in); }
         """
             .formatted(type, body),

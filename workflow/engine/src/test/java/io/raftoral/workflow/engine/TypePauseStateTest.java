@@ -2,20 +2,16 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** The pause of a workflow type is replicated state, which needs the newest format. */
+/** The pause of a workflow type is replicated state. */
 class TypePauseStateTest extends Scenarios {
   private final AtomicInteger charges = new AtomicInteger();
   private final WorkflowType<String, String> order =
@@ -34,21 +30,6 @@ class TypePauseStateTest extends Scenarios {
             .execute(new Request.PauseType("w", resume, 0, 1_000, "r" + resume));
     testCluster.advance(100);
     return answer;
-  }
-
-  @Test
-  void aPauseIsRefusedWhileAMemberMayRunAnOlderRelease() {
-    assertThat(change(three(order), false).exceptionNow())
-        .hasMessageContaining("pausing workflow type w needs every member");
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aClientDoesNotRetryWhileAMemberRunsAnOlderRelease(boolean resume) {
-    assertThat(change(new RacingCluster(Format.NINTH, order).nodes, resume).exceptionNow())
-        .hasMessageContaining("needs every member")
-        .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.retryable()).isFalse());
   }
 
   @ParameterizedTest

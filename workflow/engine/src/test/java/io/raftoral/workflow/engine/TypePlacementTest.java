@@ -429,6 +429,7 @@ class TypePlacementTest {
             TestCluster.unopened(
                 3, config -> config, program.type.withRunsOn(WorkflowType.SOME_NODES)));
     threeNodes.node(3).registered = List.of();
+    threeNodes.announcesAtStart = false;
     threeNodes.share().open().elect(1);
     threeNodes.settle();
     assertThat(threeNodes.start("program", "order", "\"l\"").exceptionNow())
@@ -451,6 +452,7 @@ class TypePlacementTest {
     TestCluster threeNodes =
         program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
     List.of(1, 2, 3).forEach(node -> threeNodes.node(node).labels = Set.of("gpu"));
+    threeNodes.announcesAtStart = false;
     threeNodes.share().open();
     threeNodes.elect(1);
     threeNodes.settle();

@@ -25,8 +25,9 @@ class UnmarkedStepTest {
   private final List<String> effectCalls = new ArrayList<>();
 
   private Effect<Boolean> effect(WorkflowContext context, String name) {
-    return context.sideEffect(
-        name, Boolean.class, call -> effectCalls.add(call.workflowId() + " " + name));
+    return context
+        .sideEffect(name, Boolean.class, call -> effectCalls.add(call.workflowId() + " " + name))
+        .withTimeout(Duration.ofMinutes(10));
   }
 
   /**
@@ -159,6 +160,7 @@ class UnmarkedStepTest {
                         bank[0].call(call);
                         return "charged";
                       })
+                  .withTimeout(Duration.ofMinutes(10))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call();
             });

@@ -10,7 +10,9 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * must neither fail nor execute its compensations.
  */
 class UnreadableHistoryTest {
+  private static final OldRules FORMAT_3 = OldRules.EDITION_1.inFormat(Format.THIRD);
+
   private final List<String> world = new ArrayList<>();
 
   enum OldRisk {
@@ -43,7 +47,12 @@ class UnreadableHistoryTest {
   record Payment(String reference) {}
 
   private <T> WorkflowType<String, String> order(Class<T> type, T value) {
-    return saga(context -> context.sideEffect("assess", type, call -> value).call());
+    return saga(
+        context ->
+            context
+                .sideEffect("assess", type, call -> value)
+                .withTimeout(Duration.ofMinutes(10))
+                .call());
   }
 
   /** Charges, performs a step, and waits for a signal. Any exception refunds the order. */
@@ -64,7 +73,10 @@ class UnreadableHistoryTest {
   }
 
   private void act(WorkflowContext context, String name) {
-    context.sideEffect(name, Boolean.class, call -> world.add(name)).call();
+    context
+        .sideEffect(name, Boolean.class, call -> world.add(name))
+        .withTimeout(Duration.ofMinutes(10))
+        .call();
   }
 
   private void assertRollbackBlocks(
@@ -232,17 +244,17 @@ class UnreadableHistoryTest {
           });
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void act(String what) {
       world.add(what);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void refund() {
       world.add("refund");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m", retry = @Retry(attempts = 1, backoff = "0s"))
     void redeem() {
       throw new Declined("expired");
     }
@@ -279,7 +291,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.THIRD, Format.NEWEST})
-  void aResultThatItsOwnBuildCannotDecodeThrowsACatchableException(int format) {
+  void aStoredEdition1RunCanCatchAResultThatItsOwnBuildCannotDecode(int format) {
     WorkflowType<?, ?> type =
         saga(
             context -> {
@@ -287,13 +299,16 @@ class UnreadableHistoryTest {
                 context
                     .sideEffect(
                         "assess", OneWay.class, call -> new OneWay("" + world.add("assess")))
+                    .withTimeout(Duration.ofMinutes(10))
                     .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)))
                     .call();
               } catch (PayloadException expected) {
                 context.replicated("status", String.class, "").set("unreadable");
               }
             });
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, format, type);
+    DeployedCluster cluster =
+        new DeployedCluster(
+            OwnersMode.LEADER, type.withOldRules(OldRules.EDITION_1.inFormat(format)));
     cluster.startAll("''");
     cluster.deploy(type);
     cluster.signalAll("ship", "'shipped'");
@@ -305,9 +320,9 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @EnumSource
-  void aRunOfAnEarlierFormatIsNotCompensated(OwnersMode owners) {
+  void aStoredFormat3RunIsNotCompensated(OwnersMode owners) {
     WorkflowType<?, ?> newer = order(NewRisk.class, NewRisk.REVIEW);
-    DeployedCluster cluster = new DeployedCluster(owners, Format.THIRD, newer);
+    DeployedCluster cluster = new DeployedCluster(owners, newer.withOldRules(FORMAT_3));
     cluster.startAll("''");
     assertRollbackBlocks(
         cluster,
@@ -317,9 +332,9 @@ class UnreadableHistoryTest {
   }
 
   @Test
-  void aRenamedExceptionBlocksARunOfAnEarlierFormat() {
+  void aRenamedExceptionBlocksAStoredFormat3Run() {
     WorkflowType<?, ?> newer = build(Voucher.class, world);
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, Format.THIRD, newer);
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, newer.withOldRules(FORMAT_3));
     cluster.startAll("''");
     assertRollbackBlocks(
         cluster, List.of(withoutDeclined()), List.of(newer), "the failure of effect redeem");
@@ -329,20 +344,27 @@ class UnreadableHistoryTest {
    * Earlier releases recorded an undecodable value, threw, and recorded what the catch block did.
    */
   @Test
-  void aRunOfAnEarlierFormatThatHandledTheFailureFinishes() {
+  void aStoredFormat3RunThatHandledTheFailureFinishes() {
     WorkflowType<?, ?> recorder =
         saga(
             context -> {
-              context.sideEffect("assess", String.class, call -> "unreadable").call();
+              context
+                  .sideEffect("assess", String.class, call -> "unreadable")
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call();
               act(context, "report");
             });
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, Format.THIRD, recorder);
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, recorder.withOldRules(FORMAT_3));
     cluster.startAll("''");
     cluster.deploy(
         saga(
             context -> {
               try {
-                context.sideEffect("assess", OldRisk.class, call -> OldRisk.LOW).call();
+                context
+                    .sideEffect("assess", OldRisk.class, call -> OldRisk.LOW)
+                    .withTimeout(Duration.ofMinutes(10))
+                    .call();
               } catch (PayloadException expected) {
                 act(context, "report");
               }

@@ -19,7 +19,6 @@ import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -46,6 +45,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -78,7 +78,12 @@ class VirtualThreadsTest {
             for (int i = 0; i < ASSIGNMENTS; i++) {
               sum.update(value -> value + 1);
               if (i % 20 == 10) {
-                sum.set(sum.get() + context.sideEffect("alo", Long.class, effect -> 1L).call());
+                sum.set(
+                    sum.get()
+                        + context
+                            .sideEffect("alo", Long.class, effect -> 1L)
+                            .withTimeout(Duration.ofMinutes(10))
+                            .call());
               }
               if (i == 30) {
                 try {
@@ -95,6 +100,7 @@ class VirtualThreadsTest {
                                         .incrementAndGet();
                                     return 1L;
                                   })
+                              .withTimeout(Duration.ofMinutes(10))
                               .withDelivery(Delivery.AT_MOST_ONCE)
                               .call());
                 } catch (OutcomeUnknownException unknown) {
@@ -161,7 +167,10 @@ class VirtualThreadsTest {
     long[] count = {0};
     IntConsumer step =
         id -> {
-          context.sideEffect("step", Integer.class, _ -> id).call();
+          context
+              .sideEffect("step", Integer.class, _ -> id)
+              .withTimeout(Duration.ofMinutes(10))
+              .call();
           order.update(hash -> 31 * hash + id);
         };
     context.<Integer>onSignal("tell", Integer.class, step::accept);
@@ -184,13 +193,12 @@ class VirtualThreadsTest {
   }
 
   @Test
-  void cooperativeBranchesOnRealThreadsSurviveLeaderChanges() throws Exception {
+  void branchesOnRealThreadsSurviveLeaderChanges() throws Exception {
     driver.open(
         2,
-        WorkflowType.of("adder", 1, Integer.class, Long.class, VirtualThreadsTest::takeTurns)
-            .withOldRules(OldRules.EDITION_1),
+        WorkflowType.of("adder", 1, Integer.class, Long.class, VirtualThreadsTest::takeTurns),
         runtime -> runtime);
-    driver.tasks.add(driver::upgrade);
+
     driver.elect(0);
     int runs = 60;
     for (int run = 0; run < runs; run++) {
@@ -347,11 +355,11 @@ class VirtualThreadsTest {
         engines.add(engine);
         engine.bind(new FakeGroup(i));
       }
+      List<Long> voters = LongStream.rangeClosed(1, size).boxed().toList();
       thread.start();
       tasks.add(
-          () ->
-              applyAll(
-                  new Committed.Configuration(++index, 0, ConfState.ofVoters(List.of(1L, 2L)))));
+          () -> applyAll(new Committed.Configuration(++index, 0, ConfState.ofVoters(voters))));
+      tasks.add(this::announce);
     }
 
     void elect(int newLeader) {
@@ -367,7 +375,7 @@ class VirtualThreadsTest {
     }
 
     /** Announces the types of all engines, and raises the format. */
-    private void upgrade() {
+    private void announce() {
       List<byte[]> commands = new ArrayList<>();
       for (int i = 0; i < engines.size(); i++) {
         Command.NodeTypes node =

@@ -10,17 +10,13 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.WaitingStepTable;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Steps that wait for an operator after their last attempt. */
 class WaitingStepTest {
@@ -54,10 +50,9 @@ class WaitingStepTest {
         .toList();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void eachRetryOfASleepingRunIsOneRoundWithTheSameKey(Rules rules) {
-    cluster.run(rules.type(this::order));
+  @Test
+  void eachRetryOfASleepingRunIsOneRoundWithTheSameKey() {
+    cluster.run(RacingCluster.type(this::order));
     cluster.racing.nodes.advance(90_000);
     assertThat(cluster.racing.nodes.engine(1).status().asleepRuns()).isOne();
     assertThat(cluster.racing.run().activities().getFirst().brief())
@@ -77,10 +72,9 @@ class WaitingStepTest {
     assertThat(waiting()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aCommittedRetrySurvivesItsOwner(Rules rules) {
-    var type = rules.type(this::order);
+  @Test
+  void aCommittedRetrySurvivesItsOwner() {
+    var type = RacingCluster.type(this::order);
     cluster.run(type);
     cluster.down.clear();
     cluster.racing.propose(
@@ -97,11 +91,10 @@ class WaitingStepTest {
     cluster.assertBooked("charge");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void failingAStepThrowsItsLastFailureAndEndsNoLaterWait(Rules rules) {
+  @Test
+  void failingAStepThrowsItsLastFailureAndEndsNoLaterWait() {
     var type =
-        rules.type(
+        RacingCluster.type(
             (context, input) -> {
               try {
                 return order(context, input);
@@ -122,11 +115,10 @@ class WaitingStepTest {
     cluster.assertBooked("charge", "refund", "charge");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aCancellationEndsTheWaitOfAStepButNotOfItsCompensation(Rules rules) {
+  @Test
+  void aCancellationEndsTheWaitOfAStepButNotOfItsCompensation() {
     cluster.down.add("refund");
-    cluster.run(rules.type(this::order));
+    cluster.run(RacingCluster.type(this::order));
     cluster.racing.cancel();
     assertThat(waiting()).containsExactly("1 refund");
     cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
@@ -142,12 +134,11 @@ class WaitingStepTest {
     cluster.assertBooked("charge", "refund");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void aRetryEndsAllBackoffsOfItsNameAheadOfOtherTimers(Rules rules) {
+  @Test
+  void aRetryEndsAllBackoffsOfItsNameAheadOfOtherTimers() {
     cluster.down.add("mail");
     cluster.run(
-        rules.type(
+        RacingCluster.type(
             (context, _) ->
                 context
                     .all(
@@ -170,11 +161,10 @@ class WaitingStepTest {
     assertThat(waiting()).isEmpty();
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"EDITION_1", "EDITION_2", "EDITION_3"})
-  void aHandlerMayWait(Rules rules) {
+  @Test
+  void aHandlerMayWait() {
     cluster.run(
-        rules.type(
+        RacingCluster.type(
             (context, _) -> {
               context.onSignal("pay", String.class, value -> charge(context, value));
               return context.receive("go", String.class);
@@ -190,7 +180,7 @@ class WaitingStepTest {
 
   @Test
   void theIndexFollowsARestartAndATermination() {
-    cluster.run(Rules.EDITION_2.type(this::charge));
+    cluster.run(RacingCluster.type(this::charge));
     cluster.client.restart("w", cluster.racing.run().summary().checkpoints());
     assertThat(waiting()).containsExactly("1 charge");
     cluster.client.terminate("w", "stop");
@@ -200,7 +190,7 @@ class WaitingStepTest {
   @Test
   void rejectedAndUncertainFailuresDoNotWait() {
     cluster.run(
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) ->
                 cluster
                     .step(context, "charge")
@@ -209,7 +199,7 @@ class WaitingStepTest {
                     .call()));
     assertThat(cluster.racing.run().failureMessage()).contains("504");
     cluster.run(
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) ->
                 cluster
                     .step(context, "charge")
@@ -223,7 +213,7 @@ class WaitingStepTest {
   @Test
   void aTotalTimeoutIsRejected() {
     cluster.run(
-        Rules.EDITION_2.type(
+        RacingCluster.type(
             (context, _) ->
                 cluster
                     .step(context, "charge")
@@ -231,24 +221,5 @@ class WaitingStepTest {
                     .withTotalTimeout(Duration.ofHours(1))
                     .call()));
     assertThat(cluster.racing.run().failureMessage()).contains("cannot combine thenWait");
-  }
-
-  @Test
-  void aStepRetriesAtItsMaximumBackoffUntilTheUpgrade() {
-    var type =
-        Rules.EDITION_2.type((context, _) -> cluster.step(context, "charge").thenWait().call());
-    cluster.run(Format.SIXTH, type);
-    cluster.racing.nodes.advance(180_000);
-    assertThat(cluster.calls).hasSize(5);
-    assertThatThrownBy(() -> cluster.client.retryStep("w", "charge"))
-        .hasMessageContaining("release");
-
-    cluster.upgrade(type);
-    cluster.racing.nodes.advance(180_000);
-    assertThat(waiting()).containsExactly("1 charge");
-    cluster.down.clear();
-    cluster.client.retryStep("w", "charge");
-    cluster.racing.assertResult("charge");
-    cluster.assertBooked("charge");
   }
 }

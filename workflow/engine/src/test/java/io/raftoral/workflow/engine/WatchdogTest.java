@@ -16,6 +16,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.lint.LintPolicy;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -61,6 +62,11 @@ class WatchdogTest {
             });
     log = new SingleNodeLog(engine, 1);
     await().until(() -> engine.status().active());
+    engine
+        .requests()
+        .execute(new Request.Announce(1, "n1", engine.views().announcedTypes(), "a"))
+        .join();
+    await().until(() -> engine.views().format() == Format.NEWEST);
     var _ =
         engine
             .requests()
@@ -188,6 +194,7 @@ class WatchdogTest {
                       "slow",
                       Boolean.class,
                       effect -> latch.await(4 * STUCK_AFTER_MS, TimeUnit.MILLISECONDS))
+                  .withTimeout(Duration.ofMinutes(10))
                   .call();
               return input;
             });

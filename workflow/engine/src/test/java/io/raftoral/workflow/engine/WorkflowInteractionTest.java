@@ -8,7 +8,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.engine.state.apply.Signals;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -16,8 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests child workflows, signals and updates during an upgrade, under overload, and with a chosen
- * order of commands.
+ * Tests child workflows, signals and updates under overload, and with a chosen order of commands.
  */
 class WorkflowInteractionTest extends QueueScenarios {
   private static final WorkflowCode<String, String> PARENT =
@@ -37,19 +35,8 @@ class WorkflowInteractionTest extends QueueScenarios {
       };
 
   @Test
-  void runStartedBeforeTheUpgradeStillTerminatesItsChild() {
-    TestCluster threeNodes = open(Format.FOURTH, type(PARENT), CHILD);
-    accepted(threeNodes, start("w", "", null));
-    upgrade(threeNodes);
-    send(threeNodes, "go", "go", "", false);
-    end(threeNodes, "w", false);
-    assertThat(status(threeNodes, "c")).isEqualTo(RunStatus.TERMINATED);
-    assertReplicasAgree(threeNodes);
-  }
-
-  @Test
   void cancellationThatOvertakesTheStartOfAChildReachesIt() {
-    TestCluster threeNodes = open(Format.NEWEST, type(PARENT), CHILD);
+    TestCluster threeNodes = three(type(PARENT), CHILD);
     accepted(threeNodes, start("w", "", null));
     var _ =
         threeNodes
@@ -67,29 +54,8 @@ class WorkflowInteractionTest extends QueueScenarios {
   }
 
   @Test
-  void signalWaitsUntilEveryMemberIsUpgraded() {
-    TestCluster threeNodes = open(Format.FOURTH, type(SENDER), CHILD);
-    threeNodes.submit("child", "c", "\"wait\"");
-    accepted(threeNodes, start("w", "", null));
-    threeNodes.advance(5_000);
-    assertThat(threeNodes.describe(1, "w").journal()).isEmpty();
-    upgrade(threeNodes);
-    threeNodes.advance(1_000);
-    assertThat(threeNodes.describe(1, "c").result()).isEqualTo("\"wait!\"");
-    assertReplicasAgree(threeNodes);
-  }
-
-  @Test
-  void updateWithStartIsRefusedInAMixedCluster() {
-    TestCluster threeNodes = open(Format.FOURTH, type(PARENT), CHILD);
-    assertThat(send(threeNodes, start("w", "", null).withUpdate("add", json("1"))).exceptionNow())
-        .hasMessageContaining("with an update");
-    assertThat(threeNodes.engine(1).views().describe("w")).isNull();
-  }
-
-  @Test
   void senderWaitsAMinuteForAFullInbox() {
-    TestCluster threeNodes = open(Format.NEWEST, type(SENDER), CHILD);
+    TestCluster threeNodes = three(type(SENDER), CHILD);
     threeNodes.submit("child", "c", "\"wait\"");
     for (int i = 1; i <= Signals.MAX_PENDING; i++) {
       var _ =
@@ -111,7 +77,7 @@ class WorkflowInteractionTest extends QueueScenarios {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void anotherClientsStartDoesNotAcknowledgeAnUncommittedMessage(boolean update) {
-    TestCluster threeNodes = open(Format.NEWEST, type(PARENT), CHILD);
+    TestCluster threeNodes = three(type(PARENT), CHILD);
     Request.StartAgain plain = start("w", "", null);
     CompletableFuture<Answer> first = threeNodes.engine(1).requests().execute(plain);
     CompletableFuture<Answer> second =

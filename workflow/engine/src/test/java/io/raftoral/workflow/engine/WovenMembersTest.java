@@ -12,6 +12,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
@@ -30,8 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A workflow behaves as its source code reads, whatever the compiler and the weaver generate. Runs
- * of earlier formats keep their behaviour.
+ * A workflow behaves as its source code reads, whatever the compiler and the weaver generate.
+ * Stored runs keep their behaviour.
  */
 class WovenMembersTest {
   record Receipt(String id) {}
@@ -47,12 +48,12 @@ class WovenMembersTest {
   abstract static class Template<I, T> {
     abstract T fetch(I id);
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     public List<Receipt> list() {
       return List.of(new Receipt("r"));
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     public T echo(T value) {
       return value;
     }
@@ -62,7 +63,7 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Results extends Template<String, Receipt> {
     @Replicated private String seen = "";
 
@@ -97,29 +98,30 @@ class WovenMembersTest {
     }
 
     @SideEffect(
+        timeout = "10m",
         delivery = Delivery.AT_MOST_ONCE,
         retry = @Retry(attempts = 1, notExecutedOn = SocketTimeoutException.class))
     String connect() throws SocketTimeoutException {
       throw new SocketTimeoutException("connect timed out");
     }
 
-    @SideEffect(name = "overload")
+    @SideEffect(timeout = "10m", name = "overload")
     Integer fetch(Integer id) {
       return id;
     }
 
     @Override
-    @SideEffect
+    @SideEffect(timeout = "10m")
     Receipt fetch(String id) {
       return new Receipt(id);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     <E extends Entity> List<E> saveAll(List<E> entities) {
       return entities;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     <R> R get(Object value, Class<R> type) {
       return type.cast(value);
     }
@@ -135,17 +137,24 @@ class WovenMembersTest {
     "classArgument, Map, Receipt",
     "interfaceArgument, String, String",
     "subclassOfArgument, Map, Map",
-    "subclassOfBound, Integer, Integer",
-    "notExecuted, OutcomeUnknownException, SocketTimeoutException"
+    "subclassOfBound, Integer, Integer"
   })
-  void onlyNewRunsGetTheDeclaredOutcome(String form, String before, String now) {
-    var cluster = new DeployedCluster(OwnersMode.LEADER, Format.SEVENTH, RESULTS);
+  void newRunsGetTheDeclaredOutcomeAndStoredFormat7RunsKeepTheirs(
+      String form, String before, String now) {
+    var cluster =
+        new DeployedCluster(
+            OwnersMode.LEADER, RESULTS.withOldRules(OldRules.EDITION_2.inFormat(Format.SEVENTH)));
     cluster.start("old", "'" + form + "'");
     cluster.deploy(RESULTS);
     cluster.start("new", "'" + form + "'");
 
     assertResult(cluster, "old", before);
     assertResult(cluster, "new", now);
+  }
+
+  @Test
+  void aSingleAttemptThatWasNotExecutedThrowsItsOwnException() {
+    assertResult(start(Results.class, "'notExecuted'"), "w", "SocketTimeoutException");
   }
 
   abstract static class Collecting {
@@ -168,10 +177,10 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class InheritedEntry extends Collecting {}
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class OwnEntry extends Collecting {
     public String begin(String id) {
       return run(List.of(new Receipt(id)));
@@ -184,9 +193,11 @@ class WovenMembersTest {
   }
 
   @Test
-  void newRunsInheritHandlersFromAPackagePrivateClass() {
+  void handlersAreInheritedFromAPackagePrivateClassExceptInAStoredFormat7Run() {
     WorkflowType<?, ?> type = WorkflowType.of(OwnEntry.class);
-    var cluster = new DeployedCluster(OwnersMode.LEADER, Format.SEVENTH, type);
+    var cluster =
+        new DeployedCluster(
+            OwnersMode.LEADER, type.withOldRules(OldRules.EDITION_2.inFormat(Format.SEVENTH)));
     cluster.start("old", "'a'");
     cluster.signal("old", "add", "[{'id':'b'}]");
     cluster.deploy(type);
@@ -198,7 +209,7 @@ class WovenMembersTest {
     assertThat(status(cluster)).isEqualTo("\"ab\"");
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class OwnHandler extends Collecting {
     public String begin(String id) {
       Workflow.context().onSignal("add", Receipt[].class, all -> add(List.of(all)));
@@ -206,14 +217,14 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class OwnReceive extends Collecting {
     public String begin(String id) {
       return id + run(List.of(Workflow.receive("add", Receipt[].class)));
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class ParsedTimeout extends Collecting {
     public String begin(String id) {
       return id
@@ -235,28 +246,28 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class ReceiveInHelper extends Collecting {
     public String begin(String id) {
       return id + run(Mailbox.added());
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class NameAsArgument extends Collecting {
     public String begin(String id) {
       return id + run(Mailbox.next("add"));
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class ComputedName extends Collecting {
     public String begin(String id) {
       return id + run(Mailbox.next(id + "dd"));
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class OtherName extends Collecting {
     public String begin(String id) {
       return id + run(List.of(Workflow.receive("other", Receipt[].class)));
@@ -301,25 +312,25 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class First {
     public String run() {
       return Audit.note(this) + Workflow.receive("go", String.class);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     private String name() {
       return "First";
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Second {
     public String run() {
       return Audit.note(this) + Workflow.receive("go", String.class);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     private String name() {
       return "Second";
     }
@@ -329,14 +340,14 @@ class WovenMembersTest {
     @Replicated String name = "";
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Third extends Top {
     public String run() {
       return "Third" + Workflow.receive("go", String.class);
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Fourth extends Top {
     private class Inner {
       private void assign() {
@@ -370,12 +381,12 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class TimeInConstructor extends Counting {
     final Instant began = Workflow.now();
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class ListInConstructor extends Counting {
     private final ReplicatedList<String> items = new ReplicatedList<>("items");
 
@@ -390,7 +401,7 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class ReplacedList {
     private ReplicatedList<String> items = new ReplicatedList<>("first");
 
@@ -420,7 +431,7 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Concatenated extends Printable {
     @Query
     int status() {
@@ -428,7 +439,7 @@ class WovenMembersTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Viewed extends Printable {
     private final IntSupplier view = new View();
 
@@ -449,7 +460,7 @@ class WovenMembersTest {
     final List<String> lines = new ArrayList<>();
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Audited {
     private final AuditLogger audit = new AuditLogger();
 

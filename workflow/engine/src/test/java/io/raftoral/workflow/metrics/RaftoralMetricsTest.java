@@ -44,6 +44,7 @@ class RaftoralMetricsTest {
                         }
                         return call.attempt();
                       })
+                  .withTimeout(Duration.ofMinutes(10))
                   .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(1)))
                   .call());
 

@@ -99,6 +99,7 @@ class BacklogIT {
                       }
                       return input.hashCode();
                     })
+                .withTimeout(Duration.ofMinutes(10))
                 .withRetry(
                     RetryPolicy.exponential(1_000_000, Duration.ofSeconds(15))
                         .withMaxBackoff(Duration.ofSeconds(30)))

@@ -59,6 +59,7 @@ class BackupTest {
                         "one",
                         Integer.class,
                         call -> recordKey(call.workflowId(), call.idempotencyKey()))
+                    .withTimeout(Duration.ofMinutes(10))
                     .call());
             Integer added = context.receive("go", Integer.class);
             context
@@ -66,6 +67,7 @@ class BackupTest {
                     "two",
                     Integer.class,
                     call -> recordKey(call.workflowId(), call.idempotencyKey()))
+                .withTimeout(Duration.ofMinutes(10))
                 .call();
             return input + first.get() + added;
           });
@@ -155,7 +157,12 @@ class BackupTest {
         1,
         Integer.class,
         String.class,
-        (context, _) -> context.sideEffect("pay", String.class, bank).withLimit("bank").call());
+        (context, _) ->
+            context
+                .sideEffect("pay", String.class, bank)
+                .withTimeout(Duration.ofMinutes(10))
+                .withLimit("bank")
+                .call());
   }
 
   @Test

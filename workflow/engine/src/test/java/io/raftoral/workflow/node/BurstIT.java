@@ -46,6 +46,7 @@ class BurstIT {
           (context, ledger) ->
               context
                   .sideEffect("wait", String.class, _ -> awaitDeletion(Path.of(ledger)))
+                  .withTimeout(Duration.ofMinutes(10))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call());
 
@@ -58,6 +59,7 @@ class BurstIT {
           (context, input) ->
               context
                   .sideEffect("echo", String.class, _ -> input)
+                  .withTimeout(Duration.ofMinutes(10))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call());
 

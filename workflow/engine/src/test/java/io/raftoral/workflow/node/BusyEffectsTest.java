@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
@@ -45,6 +46,7 @@ class BusyEffectsTest {
                           return "released";
                         })
                     .withTimeout(Duration.ofSeconds(1))
+                    .withRetry(RetryPolicy.NONE)
                     .call();
               } catch (SideEffectFailedException late) {
                 return late.failureType();

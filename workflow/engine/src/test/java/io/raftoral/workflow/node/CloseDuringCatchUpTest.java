@@ -17,7 +17,6 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,8 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class CloseDuringCatchUpTest {
   private static final WorkflowType<String, Integer> LENGTH =
-      WorkflowType.of("length", 1, String.class, Integer.class, (_, input) -> input.length())
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("length", 1, String.class, Integer.class, (_, input) -> input.length());
   private static final int INPUT_BYTES = 100_000;
 
   @TempDir private Path directory;

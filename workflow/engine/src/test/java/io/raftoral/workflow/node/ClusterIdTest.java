@@ -2,12 +2,14 @@ package io.raftoral.workflow.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,7 +26,10 @@ class ClusterIdTest {
           String.class,
           String.class,
           (context, input) ->
-              context.sideEffect("charge", String.class, EffectContext::operationKey).call());
+              context
+                  .sideEffect("charge", String.class, EffectContext::operationKey)
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call());
 
   @TempDir private Path directory;
 
@@ -58,6 +63,7 @@ class ClusterIdTest {
   @Test
   void theFirstWorkflowHasTheClusterIdEvenIfANodeStartsLate() {
     try (TestCluster threeNodes = new TestCluster(directory, 3, RETURN_KEY)) {
+      threeNodes.others = (_, builder) -> builder.bootstrap(BootstrapPolicy.MAJORITY);
       threeNodes.start("n1");
       threeNodes.start("n2");
       String first = key(threeNodes.leader(), "o-1");

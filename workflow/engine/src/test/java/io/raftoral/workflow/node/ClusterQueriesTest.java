@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
@@ -13,7 +12,6 @@ import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -99,15 +97,9 @@ class ClusterQueriesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"LEADER, THREADS", "EVERY_NODE, COOPERATIVE"})
-  void queriesSeeAllEarlierRequests(Owners owners, Scheduling scheduling) {
-    try (TestCluster cluster =
-        new TestCluster(
-            directory,
-            3,
-            WorkflowType.of(Account.class)
-                .withOldRules(
-                    scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1))) {
+  @CsvSource({"LEADER", "EVERY_NODE"})
+  void queriesSeeAllEarlierRequests(Owners owners) {
+    try (TestCluster cluster = new TestCluster(directory, 3, WorkflowType.of(Account.class))) {
       cluster.owners = owners;
       cluster.others = (_, builder) -> builder.clientTimeout(Duration.ofSeconds(60));
       cluster.startAll();

@@ -75,6 +75,7 @@ class ClusterTest {
                             }
                             return order.amount();
                           })
+                      .withTimeout(Duration.ofMinutes(10))
                       .call();
             }
             if (order.amount() < 0) {

@@ -9,8 +9,8 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,13 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 class DrainIT {
   private static final WorkflowType<String, String> WHERE =
       WorkflowType.of(
-              "where",
-              1,
-              String.class,
-              String.class,
-              (context, _) ->
-                  context.sideEffect("locate", String.class, EffectContext::node).call())
-          .withOldRules(OldRules.EDITION_2);
+          "where",
+          1,
+          String.class,
+          String.class,
+          (context, _) ->
+              context
+                  .sideEffect("locate", String.class, EffectContext::node)
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call());
 
   @TempDir private Path directory;
 

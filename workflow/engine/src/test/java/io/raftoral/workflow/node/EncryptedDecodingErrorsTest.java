@@ -43,7 +43,7 @@ class EncryptedDecodingErrorsTest {
     }
   }
 
-  @DistributedWorkflow(name = "account", edition = 2)
+  @DistributedWorkflow(name = "account")
   public static class Account {
     public void run(int number) {
       Workflow.sleep(Duration.ofDays(1));

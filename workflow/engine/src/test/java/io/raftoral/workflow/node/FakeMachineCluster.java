@@ -94,7 +94,7 @@ final class FakeMachineCluster implements AutoCloseable {
             safeMode,
             false,
             replayCheck,
-            BootstrapPolicy.MAJORITY,
+            BootstrapPolicy.ALL,
             null,
             new TreeMap<>());
     nodes.put(name, RunningNode.start(settings, machines.apply(name)));

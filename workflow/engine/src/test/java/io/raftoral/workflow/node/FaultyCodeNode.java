@@ -46,7 +46,10 @@ final class FaultyCodeNode {
               1,
               Integer.class,
               Integer.class,
-              (run, number) -> run.sideEffect("add", Integer.class, _ -> number + 1).call())
+              (run, number) ->
+                  run.sideEffect("add", Integer.class, _ -> number + 1)
+                      .withTimeout(Duration.ofMinutes(10))
+                      .call())
           .withQuery("loops", String.class, (_, _) -> spin())
           .withQuery("fine", String.class, (_, _) -> "fine");
 
@@ -81,10 +84,15 @@ final class FaultyCodeNode {
           run.onUpdate("go", String.class, String.class, _ -> spin(), value -> value);
       case "variable" -> pollVariable(run.replicated("done", Boolean.class, false));
       case "effect" -> {
-        return run.sideEffect("loop", String.class, _ -> spin()).call();
+        return run.sideEffect("loop", String.class, _ -> spin())
+            .withTimeout(Duration.ofMinutes(10))
+            .call();
       }
       case "platform" -> {
-        return run.sideEffect("loop", String.class, _ -> spin()).withPlatformThread().call();
+        return run.sideEffect("loop", String.class, _ -> spin())
+            .withTimeout(Duration.ofMinutes(10))
+            .withPlatformThread()
+            .call();
       }
       default -> {}
     }

@@ -28,7 +28,10 @@ class GracefulShutdownTest {
           String.class,
           String.class,
           (context, whom) ->
-              context.sideEffect("greet", String.class, effect -> "hello " + whom).call());
+              context
+                  .sideEffect("greet", String.class, effect -> "hello " + whom)
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call());
 
   @TempDir private Path directory;
 
@@ -58,6 +61,7 @@ class GracefulShutdownTest {
                           }
                           return order;
                         })
+                    .withTimeout(Duration.ofMinutes(10))
                     .withDelivery(Delivery.AT_MOST_ONCE)
                     .call());
     // Use a lease that outlasts any pause of the test machine.

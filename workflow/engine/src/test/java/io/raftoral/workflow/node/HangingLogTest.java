@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,7 +27,10 @@ class HangingLogTest {
           String.class,
           String.class,
           (context, whom) ->
-              context.sideEffect("greet", String.class, effect -> "hello " + whom).call());
+              context
+                  .sideEffect("greet", String.class, effect -> "hello " + whom)
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call());
 
   private final CountDownLatch pipeUnblocked = new CountDownLatch(1);
 

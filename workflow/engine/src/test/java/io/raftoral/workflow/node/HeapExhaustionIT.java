@@ -12,7 +12,6 @@ import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -63,12 +62,11 @@ class HeapExhaustionIT {
   static final class Host {
     private static final WorkflowType<String, String> WAIT =
         WorkflowType.of(
-                "wait",
-                1,
-                String.class,
-                String.class,
-                (context, input) -> input + context.receive("go", String.class))
-            .withOldRules(OldRules.EDITION_2);
+            "wait",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> input + context.receive("go", String.class));
     private static final CountDownLatch FAILED = new CountDownLatch(1);
     private static final Object NONE = new Object();
     private static volatile Object ballast = NONE;

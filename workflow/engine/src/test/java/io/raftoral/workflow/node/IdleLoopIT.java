@@ -38,7 +38,7 @@ class IdleLoopIT {
 
   @TempDir Path directory;
 
-  @DistributedWorkflow(name = "batcher", edition = 2)
+  @DistributedWorkflow(name = "batcher")
   static class Batcher {
     private final Queue<Integer> work = new ArrayDeque<>();
     private final Map<String, Integer> processed;
@@ -58,7 +58,7 @@ class IdleLoopIT {
       work.add(item);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     void process(int item) {
       processed.put(Workflow.operationKey(), item);
     }

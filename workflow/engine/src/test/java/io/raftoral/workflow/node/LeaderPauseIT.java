@@ -50,7 +50,10 @@ class LeaderPauseIT {
           Call.class,
           String.class,
           (context, call) -> {
-            var effect = context.sideEffect("call", String.class, on -> execute(call, on.node()));
+            var effect =
+                context
+                    .sideEffect("call", String.class, on -> execute(call, on.node()))
+                    .withTimeout(Duration.ofMinutes(10));
             return (call.limited() ? effect.withLimit("bank") : effect).call();
           });
 

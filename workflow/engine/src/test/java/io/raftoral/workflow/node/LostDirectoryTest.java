@@ -3,6 +3,7 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Raftoral;
@@ -223,6 +224,7 @@ class LostDirectoryTest {
       cluster.killAll();
       delete(cluster.directory("n1"));
       delete(cluster.directory("n2"));
+      cluster.others = (_, builder) -> builder.bootstrap(BootstrapPolicy.MAJORITY);
       cluster.start("n1");
       cluster.start("n2");
       assertThat(cluster.leader().client().start(TWICE, "later", 1).result()).isEqualTo(2);

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,16 +24,21 @@ class LowDiskSuccessorIT {
 
   private WorkflowType<String, String> order(String firstStep) {
     return WorkflowType.of(
-            "order",
-            1,
-            String.class,
-            String.class,
-            (context, _) -> {
-              context.sideEffect(firstStep, Boolean.class, _ -> true).call();
-              context.sideEffect("ship", Boolean.class, _ -> shipped.getAndSet(true)).call();
-              return context.receive("paid", String.class);
-            })
-        .withOldRules(OldRules.EDITION_2);
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, _) -> {
+          context
+              .sideEffect(firstStep, Boolean.class, _ -> true)
+              .withTimeout(Duration.ofMinutes(10))
+              .call();
+          context
+              .sideEffect("ship", Boolean.class, _ -> shipped.getAndSet(true))
+              .withTimeout(Duration.ofMinutes(10))
+              .call();
+          return context.receive("paid", String.class);
+        });
   }
 
   private NodeEnvironment machine(String name) {

@@ -13,7 +13,6 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -32,8 +31,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lost disks, reused names and changed addresses, on real workflow nodes. */
 class NodeBootstrapTest {
@@ -41,8 +38,6 @@ class NodeBootstrapTest {
   private static final WorkflowType<Integer, Integer> TWICE =
       WorkflowType.of("twice", 1, Integer.class, Integer.class, (context, n) -> 2 * n);
 
-  private static final WorkflowType<Integer, Integer> NEGATE =
-      WorkflowType.of("negate", 1, Integer.class, Integer.class, (context, n) -> -n).withEdition(3);
   private static final List<String> THREE = List.of("n1", "n2", "n3");
 
   @TempDir private Path root;
@@ -95,7 +90,7 @@ class NodeBootstrapTest {
 
   private void bootstrapAndAddNodes(List<String> initial, String... later) {
     peers = peerList(initial);
-    initial.forEach(name -> start(builder(name).peers(peers).bootstrap(BootstrapPolicy.ALL)));
+    initial.forEach(name -> start(builder(name).peers(peers)));
     node("n1").client().start(TWICE, "paid", 21).result();
     Stream.of(later).forEach(this::add);
     assertAllHaveTheRun();
@@ -129,7 +124,14 @@ class NodeBootstrapTest {
     bootstrapAndAddNodes(List.of("n1", "n2", "n3"), "n4", "n5");
     node("n3").kill();
     List.of("n1", "n2").forEach(this::wipe);
-    List.of("n1", "n2").forEach(name -> start(builder(name).peers(peers).bootstrapWait(DEADLINE)));
+    List.of("n1", "n2")
+        .forEach(
+            name ->
+                start(
+                    builder(name)
+                        .peers(peers)
+                        .bootstrap(BootstrapPolicy.MAJORITY)
+                        .bootstrapWait(DEADLINE)));
     await().atMost(DEADLINE).until(() -> RosterFile.read(root.resolve("n1")).revision() > 0);
     start(builder("n3").peers(peers));
     assertAllHaveTheRun();
@@ -186,12 +188,9 @@ class NodeBootstrapTest {
     assertAllHaveTheRun();
   }
 
-  /** One of three nodes that has a type of edition 3, and no bootstrap policy. */
+  /** One of three nodes with the default bootstrap policy. */
   private NodeBuilder withoutPolicy(String name) {
-    return builder(name)
-        .peers(peerList(THREE))
-        .register(NEGATE)
-        .electionTimeout(Duration.ofMillis(100));
+    return builder(name).peers(peerList(THREE)).electionTimeout(Duration.ofMillis(100));
   }
 
   private void assertNoClusterIsBootstrappedBy(String... names) {
@@ -203,9 +202,9 @@ class NodeBootstrapTest {
   }
 
   @Test
-  void edition3NodesDoNotBootstrapWhenPeersGrowsFromOneNameToThree() {
+  void nodesDoNotBootstrapWhenPeersGrowsFromOneNameToThree() {
     peers = peerList(List.of("n1"));
-    start(builder("n1").peers(peers).register(NEGATE)).client().start(TWICE, "paid", 21).result();
+    start(builder("n1").peers(peers)).client().start(TWICE, "paid", 21).result();
     node("n1").close();
 
     assertThatThrownBy(() -> start(withoutPolicy("n1")))
@@ -217,7 +216,7 @@ class NodeBootstrapTest {
   }
 
   @Test
-  void edition3NodesDoNotBootstrapWhenTwoDisksAreLostWhileTheThirdNodeIsDown() {
+  void nodesDoNotBootstrapWhenTwoDisksAreLostWhileTheThirdNodeIsDown() {
     THREE.forEach(name -> start(withoutPolicy(name).electionTimeout(Duration.ofMillis(500))));
     node("n3").client().start(TWICE, "paid", 21).result();
     node("n3").kill();
@@ -226,15 +225,10 @@ class NodeBootstrapTest {
     assertNoClusterIsBootstrappedBy("n1", "n2");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void twoOfThreeBootstrapInOlderEditionsOrWithAnExplicitMajority(boolean explicit) {
+  @Test
+  void twoOfThreeBootstrapWithTheMajorityPolicy() {
     for (String name : List.of("n1", "n2")) {
-      NodeBuilder node = builder(name).peers(peerList(THREE));
-      start(
-          explicit
-              ? node.bootstrap(BootstrapPolicy.MAJORITY).register(NEGATE)
-              : node.register(NEGATE.withOldRules(OldRules.EDITION_2)));
+      start(builder(name).peers(peerList(THREE)).bootstrap(BootstrapPolicy.MAJORITY));
     }
     assertThat(node("n1").client().queues().list()).isEmpty();
   }

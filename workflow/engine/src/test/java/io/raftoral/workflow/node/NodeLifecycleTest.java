@@ -142,7 +142,7 @@ class NodeLifecycleTest {
       return greet(whom);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     private String greet(String whom) {
       return word.get() + ", " + whom;
     }

@@ -7,7 +7,6 @@ import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -24,8 +23,7 @@ class NodeResourceFaultsTest {
   private static final long MIB = 1 << 20;
   private static final String LARGE = "x".repeat(200_000);
   private static final WorkflowType<String, Integer> LENGTH =
-      WorkflowType.of("length", 1, String.class, Integer.class, (_, text) -> text.length())
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("length", 1, String.class, Integer.class, (_, text) -> text.length());
 
   @TempDir private Path directory;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunFilter;
@@ -39,7 +40,11 @@ class OldCodeRemovalTest {
         (context, input) -> {
           context.receive("begin", String.class);
           String channel = !old && context.changed("sms") ? "sms" : "mail";
-          var _ = context.sideEffect(channel, String.class, effect -> channel).call();
+          var _ =
+              context
+                  .sideEffect(channel, String.class, effect -> channel)
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call();
           return context.receive("pay", String.class);
         });
   }
@@ -56,7 +61,9 @@ class OldCodeRemovalTest {
   @Test
   void oldCodeIsStillNeededWhileANodeHasNotBeenUpgraded() {
     try (TestCluster cluster = new TestCluster(directory, 3)) {
-      cluster.others = (name, builder) -> builder.register(order(name.equals("n3")));
+      cluster.others =
+          (name, builder) ->
+              builder.bootstrap(BootstrapPolicy.MAJORITY).register(order(name.equals("n3")));
       cluster.start("n1");
       cluster.start("n2");
       RaftoralClient client = cluster.node("n1").client();
@@ -97,7 +104,11 @@ class OldCodeRemovalTest {
                 String.class,
                 (context, input) -> {
                   String channel = markerDeployed.get() && context.changed("sms") ? "sms" : "mail";
-                  var _ = context.sideEffect(channel, String.class, effect -> channel).call();
+                  var _ =
+                      context
+                          .sideEffect(channel, String.class, effect -> channel)
+                          .withTimeout(Duration.ofMinutes(10))
+                          .call();
                   return context.receive("go", String.class);
                 })
             .withRunsOn(WorkflowType.SOME_NODES);

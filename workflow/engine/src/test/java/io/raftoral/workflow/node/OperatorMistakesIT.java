@@ -13,7 +13,6 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +37,7 @@ class OperatorMistakesIT {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
   private static final List<String> ALL = List.of("n1", "n2", "n3");
   private static final WorkflowType<String, String> PING =
-      WorkflowType.of("ping", 1, String.class, String.class, (_, text) -> text)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("ping", 1, String.class, String.class, (_, text) -> text);
 
   @TempDir private Path root;
   private final Map<String, RaftoralNode> nodes = new TreeMap<>();
@@ -51,18 +49,18 @@ class OperatorMistakesIT {
 
   private final WorkflowType<String, String> checkout =
       WorkflowType.of(
-              "checkout",
-              1,
-              String.class,
-              String.class,
-              (context, order) ->
-                  context
-                      .sideEffect(
-                          "charge",
-                          String.class,
-                          effect -> charges.computeIfAbsent(effect.operationKey(), _ -> order))
-                      .call())
-          .withOldRules(OldRules.EDITION_2);
+          "checkout",
+          1,
+          String.class,
+          String.class,
+          (context, order) ->
+              context
+                  .sideEffect(
+                      "charge",
+                      String.class,
+                      effect -> charges.computeIfAbsent(effect.operationKey(), _ -> order))
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call());
 
   @AfterEach
   void killNodes() {
@@ -100,7 +98,7 @@ class OperatorMistakesIT {
   }
 
   private void startThree() {
-    ALL.forEach(name -> start(oneOfThree(name).bootstrap(BootstrapPolicy.ALL)));
+    ALL.forEach(name -> start(oneOfThree(name)));
     ALL.forEach(this::order);
   }
 
@@ -239,14 +237,13 @@ class OperatorMistakesIT {
   @Test
   void shorterRetentionAppliesOnlyWhenAllVotersHaveIt() {
     Duration brief = Duration.ofSeconds(1);
-    start(oneOfThree("n1").retention(brief).bootstrap(BootstrapPolicy.ALL));
-    start(oneOfThree("n2").retention(brief).bootstrap(BootstrapPolicy.ALL));
+    start(oneOfThree("n1").retention(brief));
+    start(oneOfThree("n2").retention(brief));
     start(
         oneOfThree("n3")
             .retention(Duration.ofDays(30))
             .retention("ping", brief)
-            .electionTimeout(Duration.ofMillis(1_200))
-            .bootstrap(BootstrapPolicy.ALL));
+            .electionTimeout(Duration.ofMillis(1_200)));
     eventually(() -> assertThat(warnings()).contains("PT720H on n3"));
     if (node("n3").health().leads()) {
       node("n3").transferLeadership();

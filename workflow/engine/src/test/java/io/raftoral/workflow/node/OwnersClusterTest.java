@@ -40,7 +40,11 @@ class OwnersClusterTest {
           1,
           String.class,
           String.class,
-          (context, order) -> context.sideEffect("charge", String.class, this::charge).call());
+          (context, order) ->
+              context
+                  .sideEffect("charge", String.class, this::charge)
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call());
 
   private String charge(EffectContext effect) {
     charged.computeIfAbsent(effect.workflowId(), any -> new ArrayList<>()).add(effect.node());
@@ -98,7 +102,11 @@ class OwnersClusterTest {
           1,
           String.class,
           String.class,
-          (context, order) -> context.sideEffect("pay", String.class, this::pay).call());
+          (context, order) ->
+              context
+                  .sideEffect("pay", String.class, this::pay)
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call());
 
   private String pay(EffectContext effect) throws InterruptedException {
     startedPayments.incrementAndGet();

@@ -4,13 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.proto.v1.ClientProto;
-import io.raftoral.transport.NettyRequestChannel;
-import io.raftoral.transport.RequestChannel;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.EncryptionKeys;
-import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
@@ -25,10 +21,6 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.client.Certificates;
-import io.raftoral.workflow.client.ClientCodec;
-import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Large values on a real node: request threads, older clients, backups and key rotation. */
+/** Large values on a real node: request threads, backups and key rotation. */
 class PayloadStoreIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
   private static final String LARGE = "x".repeat(5_000_000);
@@ -61,6 +53,7 @@ class PayloadStoreIT {
                         part ->
                             context
                                 .<String>sideEffect(part, String.class, _ -> input + part)
+                                .withTimeout(Duration.ofMinutes(10))
                                 .call());
                 return parts.getLast() + context.receive("go", String.class);
               })
@@ -128,28 +121,6 @@ class PayloadStoreIT {
         CompletableFuture<String> result = start.join().resultAsync(MAX_WAIT);
         start.join().signal("go", "!");
         assertThat(result.join().equals(LARGE + "b!")).isTrue();
-      }
-    }
-  }
-
-  @Test
-  void aClientOfAnOlderReleaseGetsAnErrorInsteadOfAPayloadReference() throws Exception {
-    try (RaftoralNode node = node(objects()).start()) {
-      var _ = finish(node.client().start(TYPE, "w", LARGE));
-      byte[] call = ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("w"), false));
-      byte[] older =
-          ClientProto.Request.parseFrom(call).toBuilder()
-              .clearKnowsReferences()
-              .build()
-              .toByteArray();
-      HostPort address = HostPort.parse("node", node.address());
-      try (RequestChannel channel =
-          NettyRequestChannel.connect(
-              address.host(), address.port(), "", Certificates.security(null, false))) {
-        assertThat(ClientCodec.decodeReply(channel.request(older, MAX_WAIT).join()).answer())
-            .isInstanceOfSatisfying(
-                Answer.Refused.class,
-                refused -> assertThat(refused.message()).contains("payload store", "0.5.0"));
       }
     }
   }

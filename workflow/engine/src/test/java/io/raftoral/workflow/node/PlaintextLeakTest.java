@@ -92,6 +92,7 @@ class PlaintextLeakTest {
                               }
                               return "receipt for " + person.name();
                             })
+                        .withTimeout(Duration.ofMinutes(10))
                         .withRecordedInput(person)
                         .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(50)))
                         .call();
@@ -123,6 +124,8 @@ class PlaintextLeakTest {
                               effect -> {
                                 throw new Declined(person.name());
                               })
+                          .withTimeout(Duration.ofMinutes(10))
+                          .withRetry(RetryPolicy.NONE)
                           .call();
                 } catch (RuntimeException declined) {
                   seen.set(String.valueOf(declined.getCause()));

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
@@ -38,12 +39,12 @@ class PlatformThreadEffectsTest {
       return heavy() + ", " + light();
     }
 
-    @SideEffect(platformThread = true)
+    @SideEffect(timeout = "10m", platformThread = true)
     String heavy() {
       return Thread.currentThread().isVirtual() + " " + Workflow.operationKey().isEmpty();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     boolean light() {
       return Thread.currentThread().isVirtual();
     }
@@ -79,6 +80,7 @@ class PlatformThreadEffectsTest {
                         })
                     .withPlatformThread()
                     .withTimeout(Duration.ofMillis(50))
+                    .withRetry(RetryPolicy.NONE)
                     .call();
               } catch (SideEffectFailedException failed) {
                 return failed.failureType();
@@ -110,6 +112,7 @@ class PlatformThreadEffectsTest {
                           released.await();
                           return "done";
                         })
+                    .withTimeout(Duration.ofMinutes(10))
                     .withDelivery(Delivery.AT_MOST_ONCE)
                     .withPlatformThread()
                     .call());

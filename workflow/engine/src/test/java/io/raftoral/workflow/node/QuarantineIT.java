@@ -69,6 +69,7 @@ class QuarantineIT {
     }
     return context
         .sideEffect("call", String.class, _ -> call(kind, directory) + allocations.size())
+        .withTimeout(Duration.ofMinutes(10))
         .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(100)))
         .call();
   }

@@ -9,6 +9,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.lint.LintPolicy;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,10 @@ class RegisteredValuesTest {
               new TypeRef<String>() {},
               (context, animals) ->
                   String.valueOf(
-                      context.sideEffect("free", BitSet.class, call -> new BitSet()).call()))
+                      context
+                          .sideEffect("free", BitSet.class, call -> new BitSet())
+                          .withTimeout(Duration.ofMinutes(10))
+                          .call()))
           .withQuery("later", CompletableFuture.class, (run, none) -> new CompletableFuture<>());
 
   private static final WorkflowType<String, String> VALID_WORKFLOW = FineWorkflow.TYPE;

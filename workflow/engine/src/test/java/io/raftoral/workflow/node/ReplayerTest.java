@@ -53,9 +53,16 @@ class ReplayerTest {
           context.all(
               List.of(1, 2),
               1,
-              _ -> context.sideEffect(pack, Integer.class, _ -> EFFECTS.incrementAndGet()).call());
+              _ ->
+                  context
+                      .sideEffect(pack, Integer.class, _ -> EFFECTS.incrementAndGet())
+                      .withTimeout(Duration.ofMinutes(10))
+                      .call());
           String paid = context.receive("paid", String.class);
-          context.sideEffect(ship, Integer.class, _ -> EFFECTS.incrementAndGet()).call();
+          context
+              .sideEffect(ship, Integer.class, _ -> EFFECTS.incrementAndGet())
+              .withTimeout(Duration.ofMinutes(10))
+              .call();
           return paid;
         });
   }
@@ -215,7 +222,13 @@ class ReplayerTest {
             String.class,
             (context, _) -> {
               context.all(
-                  List.of(1, 2), 1, _ -> context.sideEffect("pack", Integer.class, _ -> 0).call());
+                  List.of(1, 2),
+                  1,
+                  _ ->
+                      context
+                          .sideEffect("pack", Integer.class, _ -> 0)
+                          .withTimeout(Duration.ofMinutes(10))
+                          .call());
               throw new NullPointerException();
             });
 

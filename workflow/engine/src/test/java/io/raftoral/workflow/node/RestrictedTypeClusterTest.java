@@ -34,7 +34,10 @@ class RestrictedTypeClusterTest {
                 context.replicated("page", String.class, "").set(input);
                 String go = context.receive("go", String.class);
                 return go
-                    + context.sideEffect("where", String.class, effect -> effect.node()).call();
+                    + context
+                        .sideEffect("where", String.class, effect -> effect.node())
+                        .withTimeout(Duration.ofMinutes(10))
+                        .call();
               })
           .withRunsOn(WorkflowType.SOME_NODES)
           .withQuery(

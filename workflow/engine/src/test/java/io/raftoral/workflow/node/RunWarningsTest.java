@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,21 +24,21 @@ class RunWarningsTest {
   void aFailedHandlerIsVisibleInAClusterWhoseThirdMemberWasNeverUp() {
     WorkflowType<String, String> type =
         WorkflowType.of(
-                "w",
-                1,
-                String.class,
-                String.class,
-                (context, _) -> {
-                  context.onSignal(
-                      "mail",
-                      String.class,
-                      address -> {
-                        throw new IllegalStateException(address);
-                      });
-                  return context.receive("end", String.class);
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "w",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> {
+              context.onSignal(
+                  "mail",
+                  String.class,
+                  address -> {
+                    throw new IllegalStateException(address);
+                  });
+              return context.receive("end", String.class);
+            });
     try (TestCluster cluster = new TestCluster(directory, 3, type)) {
+      cluster.others = (_, builder) -> builder.bootstrap(BootstrapPolicy.MAJORITY);
       SimpleMeterRegistry registry = new SimpleMeterRegistry();
       List.of("n1", "n2")
           .forEach(name -> new RaftoralMetrics(cluster.start(name)).bindTo(registry));
@@ -50,7 +50,7 @@ class RunWarningsTest {
 
         assertThat(handle.result(TestCluster.MAX_WAIT)).isEqualTo("done");
         long run = client.describe("order-1").summary().run();
-        assertThat(client.edition("order-1", run)).isEqualTo(2);
+
         assertThat(client.warnings("order-1", run))
             .singleElement()
             .satisfies(

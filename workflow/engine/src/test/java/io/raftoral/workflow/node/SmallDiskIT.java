@@ -10,7 +10,6 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,16 +33,14 @@ import org.junit.jupiter.api.io.TempDirFactory;
 class SmallDiskIT {
   private static final String DISK = System.getProperty("raftoral.storage.smallDisk", "");
   private static final WorkflowType<String, Integer> FINISHED =
-      WorkflowType.of("finished", 1, String.class, Integer.class, (_, text) -> text.hashCode())
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("finished", 1, String.class, Integer.class, (_, text) -> text.hashCode());
   private static final WorkflowType<String, Integer> OPEN =
       WorkflowType.of(
-              "open",
-              1,
-              String.class,
-              Integer.class,
-              (context, text) -> text.hashCode() + context.receive("go", Integer.class))
-          .withOldRules(OldRules.EDITION_2);
+          "open",
+          1,
+          String.class,
+          Integer.class,
+          (context, text) -> text.hashCode() + context.receive("go", Integer.class));
 
   @TempDir(factory = OnSmallDisk.class)
   private Path directory;

@@ -37,6 +37,7 @@ class StartupDuringRolloutTest {
             (context, text) ->
                 context
                     .sideEffect("count", Integer.class, call -> reports.incrementAndGet())
+                    .withTimeout(Duration.ofMinutes(10))
                     .call());
     try (TestCluster cluster = new TestCluster(directory, 3, ECHO).startAll()) {
       cluster.leader().client().start(ECHO, "first", "").result(TestCluster.MAX_WAIT);

@@ -15,7 +15,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,24 +36,28 @@ class WatchTest {
   /** Assigns the value of each signal, until one says "end". */
   private static final WorkflowType<String, String> ECHO =
       WorkflowType.<String, String>of(
-              "echo",
-              1,
-              String.class,
-              String.class,
-              (context, first) -> {
-                ReplicatedVar<String> value = context.replicated("value", String.class, "");
-                context.onSignal(
-                    "check",
-                    String.class,
-                    next -> value.set(context.sideEffect("check", String.class, _ -> next).call()));
-                for (String next = first;
-                    !next.equals("end");
-                    next = context.receive("set", String.class)) {
-                  value.set(next);
-                }
-                return "";
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "echo",
+          1,
+          String.class,
+          String.class,
+          (context, first) -> {
+            ReplicatedVar<String> value = context.replicated("value", String.class, "");
+            context.onSignal(
+                "check",
+                String.class,
+                next ->
+                    value.set(
+                        context
+                            .sideEffect("check", String.class, _ -> next)
+                            .withTimeout(Duration.ofMinutes(10))
+                            .call()));
+            for (String next = first;
+                !next.equals("end");
+                next = context.receive("set", String.class)) {
+              value.set(next);
+            }
+            return "";
+          });
 
   @TempDir private Path directory;
 

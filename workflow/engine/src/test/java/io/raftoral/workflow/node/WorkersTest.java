@@ -8,13 +8,16 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
+import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tasks;
@@ -385,6 +388,52 @@ class WorkersTest {
         assertThat(runs).allSatisfy(run -> assertThat(run.result()).isEqualTo(1));
       }
       assertThat(waiting(node.client(), "backlog")).isZero();
+    }
+  }
+
+  @Test
+  void aFailureWithARetryDelayHasItsOwnTypeAndIsARetryLaterException(@TempDir Path directory) {
+    var pay =
+        TaskType.of("pay", String.class, String.class)
+            .withRetry(
+                RetryPolicy.exponential(2, Duration.ofMillis(1))
+                    .notExecutedOn(List.of(RetryLaterException.class)));
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              try {
+                return context.task(pay, input).withDelivery(Delivery.AT_MOST_ONCE).call();
+              } catch (SideEffectFailedException failed) {
+                return failed.failureType() + " " + failed.is(RetryLaterException.class);
+              }
+            });
+    try (TestCluster cluster = new TestCluster(directory, 1, type)) {
+      RaftoralNode node = cluster.start("n1");
+      var run = node.client().start(type, "a", "");
+      Tasks tasks = node.client().tasks();
+      for (int attempt = 1; attempt <= 2; attempt++) {
+        var taken =
+            await()
+                .atMost(TestCluster.MAX_WAIT)
+                .until(
+                    () ->
+                        tasks.take(
+                            "w",
+                            List.of("pay"),
+                            1,
+                            TestCluster.MAX_WAIT,
+                            Duration.ofSeconds(5),
+                            () -> true),
+                    found -> !found.isEmpty());
+        tasks.fail(
+            taken.getFirst().id(),
+            new Tasks.TaskFailure("Busy", "", true, Duration.ofMillis(1), Map.of()));
+      }
+      assertThat(run.result(TestCluster.MAX_WAIT)).isEqualTo("Busy true");
     }
   }
 }

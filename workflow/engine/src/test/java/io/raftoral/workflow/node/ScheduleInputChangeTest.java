@@ -3,33 +3,24 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
-import io.raftoral.workflow.RetryLaterException;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
-import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.TaskType;
-import io.raftoral.workflow.Tasks;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs programs that were written for release 0.4.0 on a real node. */
-class EarlierProgramsTest {
+/** A deployment changes the parameters of a workflow that a schedule starts. */
+class ScheduleInputChangeTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir private Path directory;
@@ -125,46 +116,6 @@ class EarlierProgramsTest {
     }
     try (RaftoralNode node = node().register(FromTo.class).register(ToFrom.class).start()) {
       assertThat(outcome(node, 1)).startsWith("blocked");
-    }
-  }
-
-  @Test
-  void aFailureWithARetryDelayHasItsOwnTypeAndIsARetryLaterException() {
-    var pay =
-        TaskType.of("pay", String.class, String.class)
-            .withRetry(
-                RetryPolicy.exponential(2, Duration.ofMillis(1))
-                    .notExecutedOn(List.of(RetryLaterException.class)));
-    WorkflowType<String, String> type =
-        WorkflowType.of(
-            "order",
-            1,
-            String.class,
-            String.class,
-            (context, input) -> {
-              try {
-                return context.task(pay, input).withDelivery(Delivery.AT_MOST_ONCE).call();
-              } catch (SideEffectFailedException failed) {
-                return failed.failureType() + " " + failed.is(RetryLaterException.class);
-              }
-            });
-    try (RaftoralNode node = node().register(type).start()) {
-      var run = node.client().start(type, "a", "");
-      Tasks tasks = node.client().tasks();
-      for (int attempt = 1; attempt <= 2; attempt++) {
-        var taken =
-            await()
-                .atMost(PATIENCE)
-                .until(
-                    () ->
-                        tasks.take(
-                            "w", List.of("pay"), 1, PATIENCE, Duration.ofSeconds(5), () -> true),
-                    found -> !found.isEmpty());
-        tasks.fail(
-            taken.getFirst().id(),
-            new Tasks.TaskFailure("Busy", "", true, Duration.ofMillis(1), Map.of()));
-      }
-      assertThat(run.result(PATIENCE)).isEqualTo("Busy true");
     }
   }
 }

@@ -10,11 +10,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StartOptions;
-import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.annotation.Signal;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -23,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The log names the remedy where a program of release 0.4.0 gets another result but no error. */
+/** The log names the remedy where a request has a surprising result but no error. */
 @Isolated
-class ChangedBehaviorWarningsIT {
+class LoggedRemediesIT {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir private Path directory;
@@ -37,7 +33,10 @@ class ChangedBehaviorWarningsIT {
         String.class,
         String.class,
         (context, _) ->
-            context.sideEffect(effect, String.class, _ -> "").call()
+            context
+                    .sideEffect(effect, String.class, _ -> "")
+                    .withTimeout(Duration.ofMinutes(10))
+                    .call()
                 + context.receive("never", String.class));
   }
 
@@ -71,47 +70,6 @@ class ChangedBehaviorWarningsIT {
                       .contains("write #", "past its timeout", "workflow terminate"));
       node.client().terminate("a", "overdue");
       assertThat(node.client().describe("a").summary().status()).isEqualTo(RunStatus.TERMINATED);
-    } finally {
-      System.setErr(err);
-    }
-  }
-
-  @DistributedWorkflow
-  static class Editor {
-    private String text = "";
-
-    public boolean run(String input) {
-      String before = text;
-      audit();
-      return Workflow.await(() -> !text.equals(before), Duration.ofMillis(1));
-    }
-
-    @Signal
-    public void edit(String changed) {
-      text = changed;
-    }
-
-    @SideEffect
-    void audit() {}
-  }
-
-  @Test
-  void aWaitForTheChangeThatAStartMessageMakesIsExplained() {
-    PrintStream err = System.err;
-    ByteArrayOutputStream log = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(log, true, UTF_8));
-    try (RaftoralNode node = builder().register(Editor.class).start()) {
-      var run =
-          node.client()
-              .with(StartOptions.DEFAULT.withSignal("edit", "final"))
-              .start(Editor::run, "a", "");
-      assertThat(run.result()).isFalse();
-      await()
-          .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(log.toString(UTF_8))
-                      .contains("waits forever: declare edition = 3", "text"));
     } finally {
       System.setErr(err);
     }
