@@ -7,7 +7,6 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import java.time.Duration;
@@ -24,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ChildStatusTest extends QueueScenarios {
   private TestCluster withQueue() {
-    TestCluster testCluster = open(Format.NEWEST, type(ChildStatusTest::parent), CHILD);
+    TestCluster testCluster = three(type(ChildStatusTest::parent), CHILD);
     putQueue(testCluster, "q", QueueLimits.NONE);
     return testCluster;
   }

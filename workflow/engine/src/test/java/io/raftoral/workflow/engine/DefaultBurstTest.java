@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +17,7 @@ class DefaultBurstTest extends QueueScenarios {
   @ParameterizedTest
   @CsvSource({"1, 60000", "1, 1000", "2, 60000", "10, 1000", "100, 3600000"})
   void aLowRateStartsOneRunAtATime(int rate, long periodMs) {
-    TestCluster testCluster = open(Format.NEWEST, type((context, input) -> input));
+    TestCluster testCluster = three(type((context, input) -> input));
     putQueue(testCluster, "q", QueueLimits.NONE.withRate(rate, Duration.ofMillis(periodMs)));
     long intervalMs = periodMs / rate;
     // Idle time must not build up a burst either.

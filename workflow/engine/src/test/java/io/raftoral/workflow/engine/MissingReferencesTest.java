@@ -9,7 +9,6 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import io.raftoral.workflow.wire.Schedule;
@@ -32,8 +31,7 @@ class MissingReferencesTest extends QueueScenarios {
 
   private TestCluster withQueue() {
     TestCluster testCluster =
-        open(
-            Format.NEWEST,
+        three(
             type(
                 (context, input) ->
                     switch (input) {

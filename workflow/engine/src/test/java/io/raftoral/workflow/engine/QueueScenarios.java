@@ -6,45 +6,15 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Helpers for tests of queues on three nodes, one of which may have an older format. Workflows are
- * of type {@code w}.
- */
+/** Helpers for tests of queues on three nodes. Workflows are of type {@code w}. */
 abstract class QueueScenarios extends Scenarios {
   private int requests;
-
-  /** Starts three nodes, of which node 3 supports formats only up to {@code format}. */
-  final TestCluster open(int format, WorkflowType<?, ?>... types) {
-    TestCluster testCluster = TestCluster.unopened(3, config -> config, types);
-    testCluster.node(3).format = format;
-    testCluster.open();
-    cluster.set(testCluster);
-    testCluster.elect(1);
-    testCluster.settle();
-    testCluster.announceAll();
-    assertThat(testCluster.engine(1).views().format()).isEqualTo(format);
-    return testCluster;
-  }
-
-  /**
-   * Restarts the old node with this release. It replays its log, and the cluster raises its format.
-   */
-  static void upgrade(TestCluster testCluster) {
-    testCluster.crash(3);
-    testCluster.node(3).format = Format.NEWEST;
-    testCluster.restart(3);
-    testCluster.announce(3);
-    testCluster.settle();
-    assertThat(testCluster.engine(1).views().format()).isEqualTo(Format.NEWEST);
-  }
 
   final String requestId() {
     return "r" + requests++;

@@ -13,6 +13,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.lint.LintPolicy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -107,6 +108,7 @@ class QuarantineIT {
               .dataDir(directory.resolve(args[0]))
               .owners(args[4].equals("every-node") ? Owners.EVERY_NODE : Owners.LEADER)
               .safeMode(Boolean.parseBoolean(args[5]))
+              .lint(LintPolicy.NONE)
               .register(type(directory))
               .start()) {
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));

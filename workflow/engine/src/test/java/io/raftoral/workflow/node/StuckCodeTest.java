@@ -13,6 +13,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -116,7 +117,9 @@ class StuckCodeTest {
               everywhere.countDown();
               return released.join();
             });
-    try (TestCluster cluster = new TestCluster(directory, 3, type).startAll()) {
+    try (TestCluster cluster = new TestCluster(directory, 3, type)) {
+      cluster.others = (_, builder) -> builder.lint(LintPolicy.NONE);
+      cluster.startAll();
       WorkflowHandle<String> run = cluster.leader().client().start(type, "w", "");
       everywhere.await();
       run.terminate("it is stuck");
@@ -140,6 +143,7 @@ class StuckCodeTest {
               }
             });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
+      cluster.others = (_, builder) -> builder.lint(LintPolicy.NONE);
       RaftoralNode node = cluster.start("n1");
       startAndTerminate(node, type);
       ended.await();
@@ -165,6 +169,7 @@ class StuckCodeTest {
               return "";
             });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
+      cluster.others = (_, builder) -> builder.lint(LintPolicy.NONE);
       RaftoralNode node = cluster.start("n1");
       startAndTerminate(node, type);
       awaitProblems(node, "leaked-threads");

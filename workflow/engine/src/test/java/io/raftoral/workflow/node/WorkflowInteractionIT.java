@@ -47,7 +47,9 @@ class WorkflowInteractionIT {
                   .startChild(CHILD, context.workflowId() + "-child", context.workflowId())
                   .result();
             } catch (WorkflowCancelledException _) {
-              return context.poll("released", String.class).orElse("not compensated");
+              return context
+                  .shielded(() -> context.poll("released", String.class))
+                  .orElse("not compensated");
             }
           });
 
