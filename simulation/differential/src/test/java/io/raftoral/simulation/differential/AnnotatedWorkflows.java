@@ -46,7 +46,7 @@ final class AnnotatedWorkflows {
       converted = true;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     String mail(String text) {
       return service.call(text, 1);
     }
@@ -82,39 +82,9 @@ final class AnnotatedWorkflows {
       return plan;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "10m")
     String charge(String amount) {
       return service.call(amount, 1);
-    }
-  }
-
-  @DistributedWorkflow
-  static class Batch {
-    private final ExternalService service;
-    @Replicated String items = "";
-
-    Batch(ExternalService service) {
-      this.service = service;
-    }
-
-    public String run(String input) {
-      return ship("ship " + items);
-    }
-
-    @Signal
-    public void append(String item) {
-      items += item;
-    }
-
-    @Update
-    public String add(String item) {
-      items += item;
-      return items;
-    }
-
-    @SideEffect
-    String ship(String what) {
-      return service.call(what, 1);
     }
   }
 }

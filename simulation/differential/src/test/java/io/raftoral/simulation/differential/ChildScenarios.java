@@ -55,11 +55,7 @@ final class ChildScenarios {
                 (f, _) ->
                     f.call(
                         f.race(List.of(() -> f.child("c").result(), () -> f.after(1, "timeout")))))
-            .with("c", RESERVATION)
-            .differs(
-                "Child of a cancelled branch",
-                "[] [reserve, release, timeout] [main=timeout, c=cancelled]",
-                "[] [reserve, timeout, release] [main=timeout, c=cancelled]"),
+            .with("c", RESERVATION),
         started(
                 "a child is started in the sibling of a failed branch",
                 (f, _) ->

@@ -184,8 +184,8 @@ final class ControlFlowScenarios {
             .hours(1)
             .signal("x", "a")
             .differs(
-                "Cleanup after cancellation",
+                "Status after a cancellation request",
                 "[refused] [] [main=cancelled]",
-                "[] [] [main=cancelled a]"));
+                "[refused] [] [main=cancelled cancelled]"));
   }
 }

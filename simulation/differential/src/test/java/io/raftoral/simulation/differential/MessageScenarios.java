@@ -62,16 +62,20 @@ final class MessageScenarios {
         unstarted(
                 "the first step reads what a start signal assigns",
                 (f, _) -> f.call("ship " + f.state()))
-            .annotatedAs(AnnotatedWorkflows.Batch.class)
-            .signalWithStart("append", "a"),
+            .signalWithStart("append", "a")
+            .differs(
+                "Messages sent with the start",
+                "[] [ship a] [main=ship a]",
+                "[] [ship ] [main=ship ]"),
         started(
-                "a failing signal handler fails the run",
+                "a signal handler fails",
                 (f, _) -> {
                   f.onSignal("x", _ -> f.fail());
                   return f.after(5, "done");
                 })
             .hours(1)
-            .signal("x", ""));
+            .signal("x", "")
+            .differs("Failure of a signal handler", "[] [] [main=failed]", "[] [] [main=done]"));
   }
 
   static List<Scenario> waitingHandlers() {
@@ -177,8 +181,7 @@ final class MessageScenarios {
                   f.onSignal("x", v -> f.saga(() -> f.call("undo"), () -> f.after(5, f.call(v))));
                   return f.after(2, "done");
                 })
-            .signal("x", "do")
-            .differs("Unfinished handlers", "[] [do] [main=done]", "[] [do, undo] [main=done]"));
+            .signal("x", "do"));
   }
 
   static List<Scenario> updates() {

@@ -7,7 +7,6 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 
 /** Runs a scenario on three simulated nodes. */
@@ -25,15 +24,8 @@ final class RaftoralEngine implements Engine {
   RaftoralEngine(Scenario scenario, ExternalService service) {
     this.scenario = scenario;
     this.service = service;
-    WorkflowType<String, String> plain =
-        WorkflowType.of("scenario", 1, String.class, String.class, this::run);
-    // In edition 1, static analysis selects the scheduler, but it cannot see the scenarios' code
-    // behind
-    // the Flow interface.
-    type =
-        scenario.isGenerated()
-            ? plain.withOldRules(OldRules.EDITION_2)
-            : plain.withOldRules(OldRules.EDITION_1);
+    type = WorkflowType.of("scenario", 1, String.class, String.class, this::run);
+
     SimulatedCluster.Builder builder = SimulatedCluster.of(3).register(type);
     Class<?> annotated = scenario.annotated();
     if (annotated == null) {
@@ -43,6 +35,7 @@ final class RaftoralEngine implements Engine {
       builder.register(mainType);
     }
     cluster = builder.open();
+    cluster.allowHandlerFailures(Scenario.MAIN);
     client = cluster.client();
   }
 

@@ -56,6 +56,7 @@ final class RaftoralFlow implements Flow {
   public String call(String name, int attempts) {
     return context
         .<String>sideEffect("call", String.class, effect -> service.call(name, effect.attempt()))
+        .withTimeout(Duration.ofMinutes(10))
         .withRetry(RetryPolicy.exponential(attempts, Duration.ofHours(1)))
         .call();
   }

@@ -66,17 +66,10 @@ final class Scenario {
     return this;
   }
 
-  /**
-   * Runs the code in edition 2, and ignores the order of calls, since branches clean up in
-   * parallel.
-   */
+  /** Ignores the order of calls, since branches clean up in parallel. */
   Scenario generated() {
     generated = true;
     return this;
-  }
-
-  boolean isGenerated() {
-    return generated;
   }
 
   Scenario start(String id) {

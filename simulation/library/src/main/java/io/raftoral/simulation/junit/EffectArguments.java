@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the argument hashes that edition 2 runs record, to compare two simulations. */
+/** Collects the argument hashes that runs record, to compare two simulations. */
 final class EffectArguments {
   private record Call(long run, long position, String effect, String arguments) {
     boolean matches(Call other) {

@@ -216,9 +216,9 @@ public final class EveryStep<I, O extends @Nullable Object> {
 
   /**
    * Asserts that the workflow survives the given fault at each of its steps. Every run must end
-   * like the fault-free run, with the same journal on all nodes. In edition 2, {@code @SideEffect}
-   * methods and tasks must also get the {@linkplain #ignoringArgumentsOf same arguments}. This
-   * method closes the current cluster, and leaves the last cluster that it creates open.
+   * like the fault-free run, with the same journal on all nodes. {@code @SideEffect} methods and
+   * tasks must also get the {@linkplain #ignoringArgumentsOf same arguments}. This method closes
+   * the current cluster, and leaves the last cluster that it creates open.
    *
    * <p>The fault is also injected while the test's requests wait for an update's result. Such a run
    * must end with the same status and pass the check, but its result and arguments may differ.
@@ -308,7 +308,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     } catch (AssertionError | RaftoralException runFailure) {
       throw failureOf(when, runFailure);
     }
-    // Released tests have handlers that read the clock, so results and arguments may differ.
+    // A handler may read the clock, so results and arguments may differ.
     RunDescription run = cluster.describe(id);
     verify(when, run, run.summary().status() == baseline.summary().status() ? run : baseline);
   }

@@ -7,7 +7,6 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowInterceptor;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.SealingRequester;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -23,8 +22,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the edition 3 steps that have exhausted their retries and wait for an operator, whom a test
- * that awaits a result cannot play.
+ * Finds the steps that have exhausted their retries and wait for an operator, whom a test that
+ * awaits a result cannot play.
  *
  * <p>Any workflow could still retry the step or cancel its run. A wait is therefore hopeless only
  * if no open run has a timer, a deadline or work of its own, and no schedule can start another.
@@ -43,9 +42,6 @@ final class OperatorWaits implements WorkflowInterceptor {
   private final ClusterControl control;
   private final Envelopes envelopes;
 
-  /** The names of the types whose code has edition 3. */
-  private final Set<String> types = new HashSet<>();
-
   /** The latest run of each workflow ID, unless it is known to have ended. */
   private final Map<String, RunInfo> runs = new LinkedHashMap<>();
 
@@ -58,17 +54,6 @@ final class OperatorWaits implements WorkflowInterceptor {
   OperatorWaits(ClusterControl control, Envelopes envelopes) {
     this.control = control;
     this.envelopes = envelopes;
-  }
-
-  /** Notes a process's types, and returns whether it needs this interceptor. */
-  boolean watches(List<WorkflowType<?, ?>> deployed) {
-    deployed.stream().forEach(type -> types.add(type.name()));
-
-    return hasEdition3();
-  }
-
-  boolean hasEdition3() {
-    return !types.isEmpty();
   }
 
   @Override
@@ -98,7 +83,7 @@ final class OperatorWaits implements WorkflowInterceptor {
       committed = control.committed();
       quietSinceNanos = control.nowNanos();
     }
-    if (types.isEmpty() || control.nowNanos() - quietSinceNanos < QUIET_NANOS) {
+    if (control.nowNanos() - quietSinceNanos < QUIET_NANOS) {
       return null;
     }
     quietSinceNanos = control.nowNanos();
@@ -132,7 +117,7 @@ final class OperatorWaits implements WorkflowInterceptor {
 
   /** Returns a waiting step of a workflow or of a descendant that it awaits, or null. */
   @Nullable Wait find(String workflowId) {
-    return types.isEmpty() ? null : find(workflowId, new HashSet<>());
+    return find(workflowId, new HashSet<>());
   }
 
   private @Nullable Wait find(String workflowId, Set<String> visited) {
@@ -145,9 +130,7 @@ final class OperatorWaits implements WorkflowInterceptor {
       if (wait != null) {
         return wait;
       }
-      if (activity.kind().equals("retry")
-          && activity.until() == null
-          && types.contains(run.summary().type())) {
+      if (activity.kind().equals("retry") && activity.until() == null) {
         return explain(workflowId, activity);
       }
     }

@@ -555,7 +555,7 @@ final class Session {
   }
 
   /** Keeps a test from checking its fake service before an interrupted call has taken effect. */
-  private void awaitLateCalls() {
+  void awaitLateCalls() {
     if (faults != null && callers.isCalledFromEffect()) {
       // The plan's delays would make this step time out too.
       return;
@@ -563,19 +563,6 @@ final class Session {
     // A paused node interrupts its steps only when it resumes.
     awaitHealing();
     awaitUntil(externalCalls.lastInterruptedDueMs(), () -> false);
-  }
-
-  /** Called when a wait with a timeout has got a run's result. */
-  void onResultInTime(String workflowId) {
-    if (faults != null || operatorWaits.hasEdition3()) {
-      awaitLateCalls();
-    } else if (externalCalls.lastInterruptedDueMs() > nowMs()) {
-      // A released test may inspect its fake service before the call takes effect.
-      LOG.warn(
-          "workflow {} has ended, but a simulated call of an interrupted step is still in flight;"
-              + " result() without a timeout waits for it, and so does edition 3",
-          workflowId);
-    }
   }
 
   /** Advances time until the external calls that are now in flight have taken effect. */
@@ -871,9 +858,7 @@ final class Session {
     @Override
     public EngineConfig config(int node, SimRandom random) {
       List<WorkflowInterceptor> allInterceptors = new ArrayList<>(interceptors);
-      if (operatorWaits.watches(typesOf(node))) {
-        allInterceptors.add(operatorWaits);
-      }
+      allInterceptors.add(operatorWaits);
       if (stepRecorder != null) {
         allInterceptors.add(stepRecorder);
       }
@@ -922,7 +907,7 @@ final class Session {
 
     /**
      * Workflows and clients see only lower latency when followers commit, but that would move the
-     * faults of released tests to other steps.
+     * faults of saved plans to other steps.
      */
     @Override
     public boolean followersCommit() {

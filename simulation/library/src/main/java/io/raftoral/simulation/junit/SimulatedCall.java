@@ -27,15 +27,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The service processes the request at the <i>end</i> of the latency, even if the side effect or
  * task that sent it has been cancelled, has timed out or has lost its process by then. A slow
- * charge can therefore take effect after a faster refund. Waiting for a run's result without a
- * timeout also waits for the requests of interrupted callers, and {@link EveryStep} waits for all
- * requests before its check. An {@link AssertionError} that no caller receives fails the test when
- * the cluster closes.
+ * charge can therefore take effect after a faster refund. Waiting for a run's result also waits for
+ * the requests of interrupted callers, and {@link EveryStep} waits for all requests before its
+ * check. An {@link AssertionError} that no caller receives fails the test when the cluster closes.
  *
  * <p>A {@link FaultPlan} may delay a call, lose its reply, or fail it with a {@link
  * ConnectException} before the request is sent. Under a plan, waiting for a result also waits for
- * the requests of crashed callers. Under a plan or with edition 3 workflows, a wait that has a
- * timeout does the same once the run has ended.
+ * the requests of crashed callers.
  *
  * <p>Outside the side effects and tasks of a simulated cluster, for example in a {@link
  * TestEffect}, a call takes no time. Instances are immutable.

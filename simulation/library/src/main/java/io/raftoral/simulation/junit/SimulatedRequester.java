@@ -99,8 +99,7 @@ final class SimulatedRequester implements Requester {
   /**
    * Sends a command to the leader, which routes it, and retries until there is a final response.
    * After {@link Session#WAIT_TIMEOUT} it returns the last refusal, as a real client does at its
-   * timeout, but only in edition 3 or under a fault plan: released tests may wait longer for a
-   * queue.
+   * timeout.
    */
   private Answer send(Request request, Request.Command command) {
     Session session = cluster.session();
@@ -125,18 +124,10 @@ final class SimulatedRequester implements Requester {
         return response.join();
       }
       if (session.control().nowNanos() > deadlineNanos && response.isDone()) {
-        if (session.faults() == null && !session.operatorWaits().hasEdition3()) {
-          LOG.warn(
-              "a request has been refused for ten simulated minutes, and is still retried; edition 3 throws the refusal: {}",
-              response.isCompletedExceptionally()
-                  ? response.exceptionNow().toString()
-                  : response.join());
-          deadlineNanos = Long.MAX_VALUE;
-        } else if (response.isCompletedExceptionally()) {
+        if (response.isCompletedExceptionally()) {
           throw (RefusedException) response.exceptionNow();
-        } else {
-          return response.join();
         }
+        return response.join();
       }
       session.runFor(RETRY_DELAY, () -> false);
     }
@@ -211,8 +202,8 @@ final class SimulatedRequester implements Requester {
         session.awaitUntil(untilMs, () -> future.isDone() || session.control().active() != node);
       }
       if (isFinal(future)) {
-        if (isBounded && wait instanceof Request.AwaitEnd end) {
-          session.onResultInTime(end.workflowId());
+        if (isBounded && wait instanceof Request.AwaitEnd) {
+          session.awaitLateCalls();
         }
         return future.join();
       }

@@ -22,8 +22,8 @@ public interface SimulatedRun<O extends @Nullable Object> extends Watchable {
    * Advances virtual time until the run has ended, and returns its result.
    *
    * @throws WorkflowFailedException if the workflow threw an exception
-   * @throws AssertionError if the run does not end. If an edition 3 step has exhausted its retries
-   *     and nothing else can end its wait for an operator, the cause is the step's exception
+   * @throws AssertionError if the run does not end. If a step has exhausted its retries and nothing
+   *     else can end its wait for an operator, the cause is the step's exception
    */
   O result();
 

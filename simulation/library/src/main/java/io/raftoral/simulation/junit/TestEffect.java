@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * #run}, {@link Workflow#idempotencyKey()}, {@link Workflow#progress()}, {@link Workflow#id()} and
  * the other methods that side effects may use work as they do on a node.
  *
- * <p>Calling an instance twice repeats the body with the same idempotency key, as a failover and an
- * edition 3 retry do. The body runs on the calling thread, without retries or timeouts, and its
- * exceptions propagate unchanged.
+ * <p>Calling an instance twice repeats the body with the same idempotency key, as a failover and a
+ * retry do. The body runs on the calling thread, without retries or timeouts, and its exceptions
+ * propagate unchanged.
  */
 public final class TestEffect {
   private static final String NAME = "test";
@@ -72,11 +72,11 @@ public final class TestEffect {
   }
 
   /**
-   * Returns a retry with a new idempotency key, as at-most-once steps, tasks and the steps of
-   * editions 1 and 2 get. It shares the operation key, progress and counts.
+   * Returns a retry with a new idempotency key, as at-most-once steps and tasks get. It shares the
+   * operation key, progress and counts.
    *
-   * <p>An at-least-once step of edition 3 keeps its idempotency key. To test its retry, call this
-   * instance again instead.
+   * <p>An at-least-once step keeps its idempotency key. To test its retry, call this instance again
+   * instead.
    */
   public TestEffect nextAttempt() {
     return new TestEffect(workflowId, operationKey, headers, attempt + 1, reports);

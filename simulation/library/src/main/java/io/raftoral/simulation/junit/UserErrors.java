@@ -251,7 +251,7 @@ final class UserErrors {
     allowedHandlerFailures.add(workflowId);
   }
 
-  /** Records a warning of an edition 2 run. */
+  /** Records a warning that fails the test. */
   void warned(int node, String workflowId, RunWarning warning) {
     if (warning.kind().equals(RunWarning.HANDLER_FAILED)
         && handlerFailure == null

@@ -200,8 +200,8 @@ public class VirtualCluster implements AutoCloseable {
 
   /**
    * Lets the signal handlers of a workflow fail for the rest of this test. Otherwise, an exception
-   * that leaves a signal handler of edition 2 code fails the test, because neither the sender nor
-   * the run's result shows it.
+   * that leaves a signal handler fails the test, because neither the sender nor the run's result
+   * shows it.
    */
   public void allowHandlerFailures(String workflowId) {
     session().userErrors().allowHandlerFailures(workflowId);

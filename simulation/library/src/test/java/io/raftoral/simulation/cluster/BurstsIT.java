@@ -102,6 +102,7 @@ class BurstsIT {
             String id = context.workflowId();
             context
                 .sideEffect("call", Boolean.class, _ -> calls.add(id))
+                .withTimeout(Duration.ofHours(1))
                 .withLimit(QUEUE.withKey(key))
                 .call();
             return key;
@@ -111,8 +112,7 @@ class BurstsIT {
       new RestorableCluster(SEED, false, IDLE, PARENT, READER, caller).start();
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.EDITION_2);
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 
   @AfterEach
@@ -258,7 +258,10 @@ class BurstsIT {
           } else {
             context.startChild(IDLE, "queued", "", QUEUE);
             context.receive("call", String.class);
-            context.sideEffect("call", Boolean.class, _ -> calls.add("last")).call();
+            context
+                .sideEffect("call", Boolean.class, _ -> calls.add("last"))
+                .withTimeout(Duration.ofHours(1))
+                .call();
           }
           return context.receive("never", String.class);
         });
@@ -284,9 +287,9 @@ class BurstsIT {
     assertThat(List.of(queue().begun(), calls)).containsExactly(0L, Set.of());
   }
 
-  /** Exceeds the predecessors of a recovered timeout, and the migration and export batches. */
+  /** Exceeds the predecessors of a recovered timeout, and the export batches. */
   @Test
-  void aLongLoopOfAnOldFormatIsMigratedExportedAndDeleted() {
+  void aLongLoopOfStoredFormat3RunsIsExportedAndDeleted() {
     int count = 2_200;
     WorkflowType<Integer, String> loop =
         WorkflowType.of(
@@ -298,8 +301,7 @@ class BurstsIT {
                 left > 0
                     ? context.continueAsNew(left - 1)
                     : context.receive("never", String.class));
-    replaceCluster(loop);
-    cluster.settings = (_, config) -> config.withFormat(Format.THIRD);
+    replaceCluster(loop.withOldRules(OldRules.THREADS.inFormat(Format.THIRD)));
     cluster
         .start()
         .client
@@ -307,6 +309,7 @@ class BurstsIT {
     cluster.await("the loop", () -> endedRuns() == count);
 
     Set<Long> exported = new HashSet<>();
+    cluster.types = _ -> List.of(loop);
     cluster.exporters = Map.of("all", runs -> runs.forEach(run -> exported.add(run.run())));
     cluster.settings = (_, config) -> config.withRetentionMs(Duration.ofHours(6).toMillis());
     for (int node : NODES) {

@@ -24,7 +24,6 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.wire.CompletionToken;
 import java.time.Duration;
@@ -95,13 +94,15 @@ final class ClientHistory {
   /** A workflow that appends its messages to its input, until one tells it how to end. */
   static WorkflowType<String, String> type(Tokens tokens) {
     return WorkflowType.of(
-            "ledger", 1, String.class, String.class, (context, in) -> run(context, in, tokens))
-        .withOldRules(OldRules.EDITION_2);
+        "ledger", 1, String.class, String.class, (context, in) -> run(context, in, tokens));
   }
 
   private static String run(WorkflowContext context, String input, Tokens tokens) {
     String token = context.completion("reply", String.class).token();
-    context.sideEffect("publish", String.class, _ -> tokens.publish(token)).call();
+    context
+        .sideEffect("publish", String.class, _ -> tokens.publish(token))
+        .withTimeout(Duration.ofHours(1))
+        .call();
     context.onUpdate(
         "echo",
         Transfer.class,

@@ -6,7 +6,6 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
@@ -16,8 +15,7 @@ import org.junit.jupiter.api.Test;
 /** A follower loses its link to the leader, but still reaches the third node. */
 class CutOffFollowerTest {
   private static final WorkflowType<Long, Long> ECHO =
-      WorkflowType.of("echo", 1, Long.class, Long.class, (_, input) -> input)
-          .withOldRules(OldRules.EDITION_2);
+      WorkflowType.of("echo", 1, Long.class, Long.class, (_, input) -> input);
 
   private final RestorableCluster cluster = new RestorableCluster(1, true, ECHO).start();
   private final int leader = cluster.leader();

@@ -14,7 +14,6 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.payload.Envelopes;
@@ -52,7 +51,7 @@ class GeneratedRestoresTest {
 
   private final Map<String, String> programs = new TreeMap<>();
   private final Map<String, StartOptions> options = new TreeMap<>();
-  private WorkflowType<String, String> type =
+  private final WorkflowType<String, String> type =
       WorkflowType.of("program", 1, String.class, String.class, this::interpret);
 
   private String interpret(WorkflowContext context, String program) throws Exception {
@@ -80,10 +79,9 @@ class GeneratedRestoresTest {
                         }
                         return paymentsByKey.computeIfAbsent(call.operationKey(), _ -> name);
                       })
+                  .withTimeout(Duration.ofMinutes(1))
                   .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(300)));
-          if (type.oldRules().edition() == 3) {
-            pay = pay.withTimeout(Duration.ofMinutes(1));
-          }
+
           (step == 'l' ? pay.withLimit("bank") : pay).call();
         }
       }
@@ -105,17 +103,6 @@ class GeneratedRestoresTest {
   @MethodSource("seeds")
   void everyWorkflowPaysExactlyOnceOrStaysHeld(long seed) {
     Random random = new Random(seed * 7_919);
-    restore(seed, random, 1 + random.nextInt(2));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
-  void everyEdition3WorkflowPaysExactlyOnceOrStaysHeld(long seed) {
-    restore(seed, new Random(seed * 7_919), 3);
-  }
-
-  private void restore(long seed, Random random, int edition) {
-    type = type.withOldRules(OldRules.ofEdition(edition));
     RestorableCluster cluster = new RestorableCluster(seed, seed % 2 == 0, type);
     if (random.nextBoolean()) {
       cluster.settings = (_, config) -> config.withSleep(new EngineConfig.Sleep(50, 200));

@@ -22,7 +22,6 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,6 +52,7 @@ class HoldTest {
                         keys.add(call.operationKey());
                         return "paid";
                       })
+                  .withTimeout(Duration.ofHours(1))
                   .call());
   private final WorkflowType<String, String> approval =
       WorkflowType.of(
@@ -150,14 +150,15 @@ class HoldTest {
   }
 
   private boolean book(WorkflowContext context, String entry) {
-    return context.sideEffect("book", Boolean.class, _ -> keys.add(entry)).call();
+    return context
+        .sideEffect("book", Boolean.class, _ -> keys.add(entry))
+        .withTimeout(Duration.ofHours(1))
+        .call();
   }
 
   @Test
   void renewingTheKeysOfAHeldRunKeepsATimeoutThatHasReachedItsCodeOrChild() {
-    var order =
-        WorkflowType.of("order", 1, String.class, String.class, this::outlastTimeout)
-            .withOldRules(OldRules.EDITION_2);
+    var order = WorkflowType.of("order", 1, String.class, String.class, this::outlastTimeout);
     List<String> ids = List.of("control", "single", "forked", "parent", "unaware");
     cluster = new RestorableCluster(1, false, order, approval).start();
     for (String id : ids) {

@@ -9,7 +9,6 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -38,29 +37,27 @@ final class ParentHistory {
 
   private static final WorkflowType<String, String> CHILD =
       WorkflowType.<String, String>of(
-              "child",
-              1,
-              String.class,
-              String.class,
-              (context, input) ->
-                  input.startsWith("own") && context.receive("continue", Boolean.class)
-                      ? context.continueAsNew(input + "+")
-                      : input)
-          .withOldRules(OldRules.EDITION_2);
+          "child",
+          1,
+          String.class,
+          String.class,
+          (context, input) ->
+              input.startsWith("own") && context.receive("continue", Boolean.class)
+                  ? context.continueAsNew(input + "+")
+                  : input);
 
   private static final WorkflowType<String, String> PARENT =
       WorkflowType.<String, String>of(
-              "parent",
-              1,
-              String.class,
-              String.class,
-              (context, _) -> {
-                context.receive("advance", Boolean.class);
-                var child = context.startChild(CHILD, "c", "own", ParentClosePolicy.ABANDON);
-                context.receive("advance", Boolean.class);
-                return child.result();
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "parent",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> {
+            context.receive("advance", Boolean.class);
+            var child = context.startChild(CHILD, "c", "own", ParentClosePolicy.ABANDON);
+            context.receive("advance", Boolean.class);
+            return child.result();
+          });
 
   private final RestorableCluster cluster;
   private final List<Action> performed = new ArrayList<>();

@@ -117,7 +117,7 @@ class PlantedRecoveryBugsIT {
   void aStandbyDelaysRollouts() throws ReflectiveOperationException {
     assertThat(
             failure(
-                "StandbyTest#aStandbyThatIsDownDelaysNoNewTypeMarkerOrEdition",
+                "StandbyTest#aStandbyThatIsDownDelaysNoNewTypeOrMarker",
                 new Change("DeploymentState", "", "isStandby")))
         .contains("but was: \"old\"");
   }

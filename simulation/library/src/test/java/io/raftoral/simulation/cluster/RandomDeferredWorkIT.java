@@ -11,7 +11,6 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,6 +56,8 @@ class RandomDeferredWorkIT {
                       }
                       return "";
                     })
+                .withTimeout(Duration.ofDays(2))
+                .withFinishOnCancel(false)
                 .call();
           });
 
@@ -95,8 +96,7 @@ class RandomDeferredWorkIT {
           });
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.EDITION_2);
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 
   static LongStream seeds() {

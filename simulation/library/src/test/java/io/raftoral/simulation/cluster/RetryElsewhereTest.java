@@ -10,7 +10,6 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import java.net.ConnectException;
@@ -318,12 +317,15 @@ class RetryElsewhereTest {
 
   private static WorkflowType<String, String> longType() {
     return WorkflowType.of(
-            "long",
-            1,
-            String.class,
-            String.class,
-            (context, _) -> context.sideEffect("export", String.class, _ -> work(4_000)).call())
-        .withOldRules(OldRules.EDITION_2);
+        "long",
+        1,
+        String.class,
+        String.class,
+        (context, _) ->
+            context
+                .sideEffect("export", String.class, _ -> work(4_000))
+                .withTimeout(Duration.ofHours(1))
+                .call());
   }
 
   private WorkflowType<String, String> orderType(long seed) {
@@ -336,12 +338,13 @@ class RetryElsewhereTest {
             (context, item) -> {
               for (int step = 1; step <= 5; step++) {
                 Effect<String> effect =
-                    context.sideEffect("step" + step, String.class, call -> query(call, random));
+                    context
+                        .sideEffect("step" + step, String.class, call -> query(call, random))
+                        .withTimeout(Duration.ofHours(1));
                 options.apply(effect.withRetry(policy())).call();
               }
               return item;
             })
-        .withOldRules(OldRules.EDITION_2)
         .withRunsOn(runsOn);
   }
 
@@ -407,7 +410,7 @@ class RetryElsewhereTest {
   }
 
   private void assertNoAttemptRanTwice() {
-    assertThat(attempts.stream().map(each -> each.call.idempotencyKey()))
+    assertThat(attempts.stream().map(each -> each.call.attemptKey()))
         .as("repeated attempts")
         .doesNotHaveDuplicates();
   }

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.wire.Format;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -32,7 +30,6 @@ class StandbyTest {
         });
   }
 
-  /** In the cases with an odd seed, a voter keeps the cluster at the format of release 0.5.0. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
   void aStandbyGetsNoSlotEvenIfNoOtherNodeHasTheType(long seed) {
@@ -44,8 +41,7 @@ class StandbyTest {
                 ? List.of(type("common", node))
                 : List.of(
                     type("common", node), type("rare", node).withRunsOn(WorkflowType.SOME_NODES));
-    cluster.settings =
-        (node, config) -> node == 1 && seed % 2 == 1 ? config.withFormat(Format.FIFTH) : config;
+
     cluster.start().addStandby();
     for (int round = 0; round < 4; round++) {
       WorkflowHandle<String> run =
@@ -68,18 +64,17 @@ class StandbyTest {
   }
 
   @Test
-  void aStandbyThatIsDownDelaysNoNewTypeMarkerOrEdition() {
+  void aStandbyThatIsDownDelaysNoNewTypeOrMarker() {
     RestorableCluster cluster = new RestorableCluster(1, true, type("old", 0)).start();
     cluster.addStandby();
     cluster.control.kill(SPARE);
     WorkflowType<String, String> changed =
         WorkflowType.of(
-                "old",
-                1,
-                String.class,
-                String.class,
-                (context, _) -> context.changed("fee") ? "new" : "old")
-            .withOldRules(OldRules.EDITION_2);
+            "old",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> context.changed("fee") ? "new" : "old");
     cluster.types = _ -> List.of(changed, type("added", 0));
     for (int node = 1; node <= 3; node++) {
       cluster.control.kill(node);
@@ -90,7 +85,5 @@ class StandbyTest {
 
     assertThatCode(() -> cluster.client.start("added", "a", "\"\"")).doesNotThrowAnyException();
     assertThat(cluster.client.start(changed, "b", "").result()).isEqualTo("new");
-    assertThat(cluster.client.edition("b", cluster.client.describe("b").summary().run()))
-        .isEqualTo(2);
   }
 }

@@ -7,7 +7,7 @@ import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,22 +19,22 @@ import org.junit.jupiter.api.Test;
 class StepAsideTest {
   private static final WorkflowType<Long, String> CHARGE =
       WorkflowType.of(
-              "charge",
-              1,
-              Long.class,
-              String.class,
-              (context, ms) ->
-                  context
-                      .sideEffect(
-                          "charge",
-                          String.class,
-                          call -> {
-                            Objects.requireNonNull(SimRuntime.ofEffect()).sleep(ms * 1_000_000);
-                            return call.node();
-                          })
-                      .withDelivery(Delivery.AT_MOST_ONCE)
-                      .call())
-          .withOldRules(OldRules.EDITION_2);
+          "charge",
+          1,
+          Long.class,
+          String.class,
+          (context, ms) ->
+              context
+                  .sideEffect(
+                      "charge",
+                      String.class,
+                      call -> {
+                        Objects.requireNonNull(SimRuntime.ofEffect()).sleep(ms * 1_000_000);
+                        return call.node();
+                      })
+                  .withTimeout(Duration.ofHours(1))
+                  .withDelivery(Delivery.AT_MOST_ONCE)
+                  .call());
 
   private final RestorableCluster cluster = new RestorableCluster(1, false, CHARGE).start();
   private final int drained = cluster.leader();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,33 +39,16 @@ class StepRoundTripsTest {
 
   @Test
   void aStepOnAFollowerTakesOneRoundTrip() {
-    start(Format.NEWEST);
+    cluster =
+        new RestorableCluster(
+                1, Profile.SLOW, RestorableCluster.knobs(ROUND_TRIP_MICROS / 2), true, order)
+            .start();
 
     assertThat(roundTripsPerStep()).isBetween(1.0, 1.3);
   }
 
-  @Test
-  void aStepOnAFollowerTakesTwoRoundTripsBeforeFormatTen() {
-    start(Format.NINTH);
-
-    assertThat(roundTripsPerStep()).isBetween(2.0, 2.3);
-  }
-
-  /** Starts a cluster in which only the third node may have an older release. */
-  private void start(int formatOfThirdNode) {
-    cluster =
-        new RestorableCluster(
-            1, Profile.SLOW, RestorableCluster.knobs(ROUND_TRIP_MICROS / 2), true, order);
-    cluster.settings = (node, config) -> node == 3 ? config.withFormat(formatOfThirdNode) : config;
-    cluster.start();
-    assertThat(cluster.engine(1).views().format()).isEqualTo(formatOfThirdNode);
-  }
-
   private double roundTripsPerStep() {
-    // Neither the leader nor the owner may be the older node, or they would not test the gate.
-    int leader = cluster.leader();
-    assertThat(leader).isIn(1, 2);
-    int follower = 3 - leader;
+    int follower = cluster.leader() % 3 + 1;
     String id =
         IntStream.range(0, 100)
             .mapToObj(i -> "order-" + i)

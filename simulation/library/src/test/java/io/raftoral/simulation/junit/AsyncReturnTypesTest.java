@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -43,6 +44,7 @@ class AsyncReturnTypesTest {
                             executions.incrementAndGet();
                             return null;
                           })
+                      .withTimeout(Duration.ofHours(1))
                       .call();
               return String.valueOf(paid);
             });

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A caller of {@code awaitValue} reads its own writes. */
 class AwaitValueAfterSignalTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Order {
     @Replicated private String status = "NEW";
 
@@ -56,7 +56,7 @@ class AwaitValueAfterSignalTest {
       return status;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private void verify(int ms) {
       SimulatedCall.taking(Duration.ofMillis(ms)).run(() -> {});
     }
@@ -66,7 +66,7 @@ class AwaitValueAfterSignalTest {
       call(ms);
     }
 
-    @SideEffect(retry = @Retry(attempts = 2, backoff = "1ms"))
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 2, backoff = "1ms"))
     private void call(int ms) {
       if (Workflow.effect().attempt() == 1) {
         throw new RetryLaterException(Duration.ofMillis(ms), new IllegalStateException("busy"));

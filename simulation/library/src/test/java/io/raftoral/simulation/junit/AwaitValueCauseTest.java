@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Waiting for earlier messages costs a caller no value that the run replaces by itself. */
 class AwaitValueCauseTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Packing {
     public void run() {
       Workflow.sleep(Duration.ofMillis(400));
@@ -28,7 +28,7 @@ class AwaitValueCauseTest {
   }
 
   /** Replaces PAID for the given cause, while the signal "go" waits behind a slow handler. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Parcel {
     @Replicated private String status = "NEW";
     @Replicated private boolean released;
@@ -100,7 +100,7 @@ class AwaitValueCauseTest {
       return true;
     }
 
-    @SideEffect(retry = @Retry(attempts = 2, backoff = "1ms"))
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 2, backoff = "1ms"))
     private void call(int ms) {
       if (Workflow.effect().attempt() == 1) {
         throw new RetryLaterException(Duration.ofMillis(ms), new IllegalStateException("busy"));

@@ -6,7 +6,6 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +34,10 @@ class BatchedStepsFaultsTest {
     while (status.get() < STEPS) {
       int step = status.get() + 1;
       int value =
-          context.sideEffect("e", Integer.class, _ -> executions.add(step) ? step : 0).call();
+          context
+              .sideEffect("e", Integer.class, _ -> executions.add(step) ? step : 0)
+              .withTimeout(Duration.ofHours(1))
+              .call();
       sum.set(sum.get() + value);
       status.set(step);
       if (step % 2 == 0) {
@@ -50,8 +52,7 @@ class BatchedStepsFaultsTest {
   @MethodSource("seeds")
   void aFaultRepeatsOnlyTheEffectInFlight(int seed) {
     WorkflowType<Boolean, Integer> type =
-        WorkflowType.of("w", 1, Boolean.class, Integer.class, this::run)
-            .withOldRules(OldRules.ofEdition(1 + seed % 2));
+        WorkflowType.of("w", 1, Boolean.class, Integer.class, this::run);
     Owners owners = seed / 2 % 2 == 0 ? Owners.LEADER : Owners.EVERY_NODE;
     try (VirtualCluster cluster =
         SimulatedCluster.of(3).seed(seed).owners(owners).register(type).open()) {

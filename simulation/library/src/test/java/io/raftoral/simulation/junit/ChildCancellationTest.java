@@ -14,7 +14,6 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,6 +59,7 @@ class ChildCancellationTest {
               calls.put(effect.operationKey(), name + " " + context.workflowId());
               return name;
             })
+        .withTimeout(Duration.ofHours(1))
         .call();
   }
 
@@ -75,9 +75,9 @@ class ChildCancellationTest {
         try {
           context.sleep(DAY);
         } catch (WorkflowCancelledException _) {
-          context.sleep(DAY);
+          context.shielded(() -> context.sleep(DAY));
         }
-        yield call(context, "finish");
+        yield context.shielded(() -> call(context, "finish"));
       }
       default ->
           context.saga(
@@ -182,7 +182,7 @@ class ChildCancellationTest {
           try {
             return context.child(input, String.class).result();
           } finally {
-            call(context, "refund");
+            context.shielded(() -> call(context, "refund"));
           }
         });
     assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
@@ -197,7 +197,7 @@ class ChildCancellationTest {
                 .all(List.of("a", "b"), id -> context.startChild(child, id, "saga").result())
                 .toString();
           } finally {
-            call(context, "refund");
+            context.shielded(() -> call(context, "refund"));
           }
         });
     assertThat(List.copyOf(calls.values())).contains("release a", "release b").endsWith("refund p");
@@ -261,7 +261,7 @@ class ChildCancellationTest {
           try {
             return context.receive("never", String.class);
           } finally {
-            context.startChild(child, "pc", "cleanup").result();
+            context.shielded(() -> context.startChild(child, "pc", "cleanup").result());
           }
         });
     assertThat(calls.values()).containsExactly("clean pc");
@@ -358,20 +358,18 @@ class ChildCancellationTest {
 
   @Test
   void childOfAHandlerCompensatesBeforeTheHandler() {
-    WorkflowType<String, String> cooperative = parent.withOldRules(OldRules.EDITION_1);
+
     parentCode =
         (context, _) -> {
           context.onSignal("order", String.class, (String kind) -> awaitChild(context, kind));
           return context.receive("never", String.class);
         };
-    try (VirtualCluster cooperativeCluster =
-        SimulatedCluster.of(3).register(cooperative, child).open()) {
-      SimulatedRun<String> run = cooperativeCluster.start(cooperative, "p", "");
-      run.signal("order", "saga");
-      cooperativeCluster.advance(MINUTE);
-      run.cancel("stop");
-      cooperativeCluster.advance(MINUTE.multipliedBy(2));
-      assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
-    }
+
+    SimulatedRun<String> run = cluster.start(parent, "p", "");
+    run.signal("order", "saga");
+    cluster.advance(MINUTE);
+    run.cancel("stop");
+    cluster.advance(MINUTE.multipliedBy(2));
+    assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
   }
 }

@@ -12,7 +12,6 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import java.io.IOException;
@@ -75,7 +74,7 @@ class ClassShapesTest {
   }
 
   @Test
-  void edition1KeepsTheJsonOfFormat5AndReportsExactlyTheValuesThatDiffer() {
+  void aStoredEdition1RunKeepsTheJsonOfFormat5AndReportsExactlyTheValuesThatDiffer() {
     SoftAssertions softly = new SoftAssertions();
     Payloads old = Payloads.of(Format.FIFTH);
     Payloads current = Payloads.of(Format.SIXTH);
@@ -99,7 +98,7 @@ class ClassShapesTest {
   }
 
   @Test
-  void inEdition2AValueArrivesUnchangedOrItsFirstUseNamesTheFieldAndTheRemedy() {
+  void aValueArrivesUnchangedOrItsFirstUseNamesTheFieldAndTheRemedy() {
     SoftAssertions softly = new SoftAssertions();
     Set<Boolean> arrived = new HashSet<>();
     for (List<Sample> batch :
@@ -158,8 +157,7 @@ class ClassShapesTest {
 
   private static WorkflowType<Object, String> receiver(Sample sample) {
     return WorkflowType.of(
-            sample.name + "-in", 1, sample.type, TypeRef.<String>of(String.class), new Receiver())
-        .withOldRules(OldRules.EDITION_2);
+        sample.name + "-in", 1, sample.type, TypeRef.<String>of(String.class), new Receiver());
   }
 
   @AllowNondeterminism(reason = "reflection only reads the input")
@@ -180,8 +178,7 @@ class ClassShapesTest {
         .withQuery(
             "variable",
             String.class,
-            (run, none) -> fields(run.variable("variable", sample.type, "unset")))
-        .withOldRules(OldRules.EDITION_2);
+            (run, none) -> fields(run.variable("variable", sample.type, "unset")));
   }
 
   private record Producer(TypeRef<Object> type, Object value)

@@ -11,7 +11,6 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +78,10 @@ class CodecOutageTest {
   }
 
   private String effect(WorkflowContext context, String name) {
-    return context.<String>sideEffect(name, String.class, effect -> record(name)).call();
+    return context
+        .<String>sideEffect(name, String.class, effect -> record(name))
+        .withTimeout(Duration.ofHours(1))
+        .call();
   }
 
   private String record(String name) {
@@ -111,6 +113,7 @@ class CodecOutageTest {
                         codec.down = executedEffects.isEmpty();
                         return record("charge");
                       })
+                  .withTimeout(Duration.ofHours(1))
                   .withDelivery(delivery)
                   .call();
             });
@@ -141,6 +144,7 @@ class CodecOutageTest {
               context.replicated("payer", String.class, "").set(input);
               return context
                   .<String>sideEffect("charge", String.class, effect -> record("charge"))
+                  .withTimeout(Duration.ofHours(1))
                   .withDelivery(delivery)
                   .call();
             });
@@ -162,24 +166,24 @@ class CodecOutageTest {
     codec.failure = IOException::new;
     WorkflowType<String, String> type =
         WorkflowType.<String, String>of(
-                "pay",
-                1,
-                String.class,
-                String.class,
-                (context, input) -> {
-                  context.sleep(Duration.ofSeconds(2));
-                  context.replicated("payer", String.class, "").set(input);
-                  return context
-                      .sideEffect(
-                          "charge",
-                          String.class,
-                          _ -> {
-                            codec.down = failsAt.equals("result") && executedEffects.isEmpty();
-                            return record("charge");
-                          })
-                      .call();
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "pay",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.sleep(Duration.ofSeconds(2));
+              context.replicated("payer", String.class, "").set(input);
+              return context
+                  .sideEffect(
+                      "charge",
+                      String.class,
+                      _ -> {
+                        codec.down = failsAt.equals("result") && executedEffects.isEmpty();
+                        return record("charge");
+                      })
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
+            });
     try (SimulatedCluster cluster = cluster("leader", type)) {
       SimulatedRun<String> run = cluster.start(type, "p", "Ada");
       cluster.advance(Duration.ofSeconds(1));
@@ -252,6 +256,7 @@ class CodecOutageTest {
                             }
                             return "paid";
                           })
+                      .withTimeout(Duration.ofHours(1))
                       .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(100)))
                       .call();
               List<String> both =

@@ -24,7 +24,6 @@ import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.wire.CompletionToken;
 import java.time.Duration;
 import java.util.List;
@@ -73,7 +72,10 @@ class CompletionTest {
 
   private Completion<Report> submit(WorkflowContext context, String job) {
     Completion<Report> scan = context.completion("scan", Report.class);
-    context.sideEffect("submit", String.class, effect -> tokens.put(job, scan.token())).call();
+    context
+        .sideEffect("submit", String.class, effect -> tokens.put(job, scan.token()))
+        .withTimeout(Duration.ofHours(1))
+        .call();
     return scan;
   }
 
@@ -295,9 +297,7 @@ class CompletionTest {
             return status.get();
           }
         };
-    var type =
-        WorkflowType.of("scan", 1, Integer.class, String.class, code)
-            .withOldRules(OldRules.EDITION_2);
+    var type = WorkflowType.of("scan", 1, Integer.class, String.class, code);
     ValueCodec codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
     cluster = SimulatedCluster.of(3).register(type).valueCodec(codec).build().open();
     SimulatedRun<String> run = cluster.start(type, "w", 0);

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The entry method's parameters decide what the arguments of a continuation mean. */
 class ContinueArgumentsTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Child {
     public String run() {
       Workflow.sleep(Duration.ofSeconds(1));
@@ -22,7 +22,7 @@ class ContinueArgumentsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Parent {
     @SuppressWarnings("NullAway") // Java binds a literal null to the options
     public String run(int round, @Nullable String form) {
@@ -40,7 +40,7 @@ class ContinueArgumentsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class OptionsAsInput {
     public boolean run(int round, String name, ContinueOptions options) {
       return round > 1

@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Update;
 import org.junit.jupiter.api.Test;
 
 class ContinueInUpdateTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Account {
     private boolean isClosing;
 
@@ -19,6 +20,7 @@ class ContinueInUpdateTest {
     }
 
     @Update
+    @AllowNondeterminism(reason = "the test needs the failure at run time", rules = "wait")
     void jump() {
       Workflow.continueAsNew(100);
     }

@@ -59,8 +59,7 @@ class CooperativeSchedulingTest {
 
   private final WorkflowType<String, String> plain =
       WorkflowType.of(
-              "plain", 1, String.class, String.class, (context, input) -> code.run(context, input))
-          .withOldRules(OldRules.EDITION_1);
+          "plain", 1, String.class, String.class, (context, input) -> code.run(context, input));
 
   @RegisterExtension
   final SimulatedCluster cluster =
@@ -115,7 +114,7 @@ class CooperativeSchedulingTest {
       return charge();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String charge() {
       bank.put(Workflow.operationKey(), "charge " + cents);
       return "receipt for " + cents;
@@ -135,7 +134,7 @@ class CooperativeSchedulingTest {
       return Workflow.all(recipients, atOnce, this::mail).equals(recipients);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int mail(int recipient) {
       mails.put(Workflow.operationKey(), "mail " + recipient);
       return recipient;
@@ -150,7 +149,8 @@ class CooperativeSchedulingTest {
             effect -> {
               calls.put(effect.operationKey(), name);
               return name;
-            });
+            })
+        .withTimeout(Duration.ofHours(1));
   }
 
   /** A call whose dependency is down for its first attempt, and that is retried after a day. */
@@ -166,6 +166,7 @@ class CooperativeSchedulingTest {
               calls.put(effect.operationKey(), name);
               return name;
             })
+        .withTimeout(Duration.ofHours(1))
         .withRetry(RetryPolicy.exponential(2, DAY))
         .call();
   }
@@ -319,7 +320,10 @@ class CooperativeSchedulingTest {
                       List.of("a", "b"),
                       item -> {
                         shared.set(item);
-                        return context.sideEffect("read", String.class, _ -> shared.get()).call();
+                        return context
+                            .sideEffect("read", String.class, _ -> shared.get())
+                            .withTimeout(Duration.ofHours(1))
+                            .call();
                       })
                   .toString();
             });
@@ -501,7 +505,8 @@ class CooperativeSchedulingTest {
   }
 
   @Test
-  void exceptionOfAWaitingSignalHandlerCompensatesTheRun() {
+  void exceptionOfAWaitingSignalHandlerCompensatesAStoredEdition1Run() {
+    cluster.deploy(plain.withOldRules(OldRules.EDITION_1));
     SimulatedRun<String> run =
         start(
             (context, _) -> {
@@ -566,6 +571,7 @@ class CooperativeSchedulingTest {
                                     "send",
                                     String.class,
                                     _ -> calls.merge(item, "sent", String::concat))
+                                .withTimeout(Duration.ofHours(1))
                                 .withDelivery(Delivery.AT_MOST_ONCE)
                                 .call();
                           } catch (OutcomeUnknownException _) {
@@ -614,7 +620,7 @@ class CooperativeSchedulingTest {
             });
     cluster.advance(DAY.plus(MINUTE));
     atOnce[0] = 3;
-    cluster.deploy(plain.withOldRules(OldRules.THREADS));
+    cluster.deploy(plain);
     assertThat(run.result()).isEqualTo("aabbcc");
   }
 
@@ -668,7 +674,7 @@ class CooperativeSchedulingTest {
   }
 
   @Test
-  void restartInsideAForkKeepsFinishedItemsAndItsScheduler() {
+  void restartInsideAForkKeepsFinishedItems() {
     start(
             (context, _) ->
                 context
@@ -678,7 +684,6 @@ class CooperativeSchedulingTest {
                         item -> effect(item).withDelivery(Delivery.AT_MOST_ONCE).call())
                     .toString())
         .result();
-    cluster.deploy(plain.withOldRules(OldRules.THREADS));
     long secondIntent =
         cluster
             .client()
@@ -690,14 +695,11 @@ class CooperativeSchedulingTest {
     cluster.client().restart("w", secondIntent);
     cluster.advance(MINUTE);
     assertThat(calls.values()).containsExactly("a", "b", "b");
-    assertThat(scheduling()).isEqualTo(Scheduling.COOPERATIVE);
-    cluster.client().restart("w", 0);
-    assertThat(scheduling()).isEqualTo(Scheduling.THREADS);
   }
 
   @Test
-  void runIsCooperativeOnlyOnceEveryMemberSelectsIt() {
-    cluster.deployTo(List.of("n2"), plain.withOldRules(OldRules.THREADS));
+  void aStoredThreadsRunContinuesAsACooperativeRun() {
+    cluster.deploy(plain.withOldRules(OldRules.THREADS));
     SimulatedRun<String> run =
         start(
             (context, input) ->
@@ -751,7 +753,7 @@ class CooperativeSchedulingTest {
   }
 
   @Test
-  void restartOfARunWithThreadsDoesNotBecomeCooperative() {
+  void aStoredThreadsRunBecomesCooperativeOnlyIfItsRestartCopiesNothing() {
     cluster.deploy(plain.withOldRules(OldRules.THREADS));
     start((context, _) -> context.all(List.of("a", "b"), item -> effect(item).call()).toString())
         .result();
@@ -761,5 +763,8 @@ class CooperativeSchedulingTest {
     assertThat(scheduling()).isEqualTo(Scheduling.THREADS);
     assertThat(cluster.describe("w").result()).isEqualTo("\"[a, b]\"");
     assertThat(calls).hasSize(2);
+
+    cluster.client().restart("w", 0);
+    assertThat(scheduling()).isEqualTo(Scheduling.COOPERATIVE);
   }
 }

@@ -35,8 +35,12 @@ class DeadlinesTest {
                         () ->
                             context
                                 .sideEffect("refund", Boolean.class, call -> bank.add("refund"))
+                                .withTimeout(Duration.ofHours(1))
                                 .call());
-                    context.sideEffect("charge", Boolean.class, call -> bank.add("charge")).call();
+                    context
+                        .sideEffect("charge", Boolean.class, call -> bank.add("charge"))
+                        .withTimeout(Duration.ofHours(1))
+                        .call();
                     context.sleep(Duration.ofDays(days));
                     return "sent";
                   }));

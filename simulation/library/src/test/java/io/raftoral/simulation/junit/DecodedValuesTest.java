@@ -24,7 +24,7 @@ class DecodedValuesTest {
 
   record Err(Exception e) {}
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Errors {
     @Replicated private @Nullable Err last;
 
@@ -36,7 +36,7 @@ class DecodedValuesTest {
       return List.of(input, own, remote);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     Err call() {
       return new Err(new IOException("own"));
     }
@@ -69,7 +69,7 @@ class DecodedValuesTest {
   record Totals(Map<String, Integer> values) {}
 
   /** Has both replacements that the refusal of a {@code @Replicated Map} recommends. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class Stock {
     private final ReplicatedMap<String, Integer> stock = new ReplicatedMap<>("stock");
     @Replicated private Totals totals = new Totals(Map.of());

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** In edition 3, a cancellation waits for an attempt with a timeout, unless the code objects. */
+/** A cancellation waits for an attempt with a timeout, unless the code objects. */
 class DefaultFinishOnCancelTest {
   static final class Bank {
     final List<String> calls = new ArrayList<>();

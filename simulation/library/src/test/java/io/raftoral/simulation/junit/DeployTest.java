@@ -33,7 +33,7 @@ class DeployTest {
       return act("send " + order);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String act(String what) {
       world.add(what);
       return what;
@@ -58,7 +58,7 @@ class DeployTest {
       return act("mail and send " + order);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String act(String what) {
       world.add(what);
       return what;

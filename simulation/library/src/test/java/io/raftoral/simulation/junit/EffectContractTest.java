@@ -109,10 +109,12 @@ class EffectContractTest {
                     context,
                     kind == Kind.TASK
                         ? context.task(CHARGE, input)
-                        : context.sideEffect(
-                            CHARGE.name(),
-                            String.class,
-                            effect -> recordingBody.run(input, effect))));
+                        : context
+                            .sideEffect(
+                                CHARGE.name(),
+                                String.class,
+                                effect -> recordingBody.run(input, effect))
+                            .withTimeout(Duration.ofDays(1))));
     cluster =
         builder
             .register(type)
@@ -198,7 +200,9 @@ class EffectContractTest {
         .extracting(EffectContext::operationKey)
         .hasSize(3)
         .containsOnly(executions.getFirst().operationKey());
-    assertThat(executions).extracting(EffectContext::idempotencyKey).doesNotHaveDuplicates();
+    // Only a task gets a new key for each attempt.
+    assertThat(executions.stream().map(EffectContext::idempotencyKey).distinct())
+        .hasSize(kind == Kind.TASK ? 3 : 1);
   }
 
   @Test
@@ -328,7 +332,8 @@ class EffectContractTest {
 
   @Test
   void cancellationAndTerminationInterruptTheBody() {
-    SimulatedRun<String> run = start((input, effect) -> hang(), effect -> effect);
+    SimulatedRun<String> run =
+        start((input, effect) -> hang(), effect -> effect.withFinishOnCancel(false));
     var _ = cluster.start(type, "other", "card");
     awaitExecutions(2);
     run.cancel("not needed");

@@ -47,6 +47,7 @@ class EffectCountsTest {
               }
               return 0;
             })
+        .withTimeout(Duration.ofHours(1))
         .withRetry(RetryPolicy.exponential(attempts, Duration.ofSeconds(1)))
         .call();
   }
@@ -60,6 +61,7 @@ class EffectCountsTest {
               effect.counts().add("looks", 1);
               return effect.counts().sums().toString();
             })
+        .withTimeout(Duration.ofHours(1))
         .call();
   }
 
@@ -90,6 +92,8 @@ class EffectCountsTest {
                           }
                           return "done";
                         })
+                    .withTimeout(Duration.ofHours(1))
+                    .withRetry(RetryPolicy.NONE)
                     .call());
     try (VirtualCluster singleNodeCluster =
         SimulatedCluster.of(1).register(tooManyCounters).open()) {

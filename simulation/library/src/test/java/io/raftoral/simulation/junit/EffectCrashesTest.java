@@ -8,6 +8,7 @@ import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,7 @@ class EffectCrashesTest {
                           charges.add(new Charge(effect.node(), effect.operationKey()));
                           return "paid by " + effect.node();
                         })
+                    .withTimeout(Duration.ofHours(1))
                     .call();
             context.replicated("receipt", String.class, receipt);
             return receipt;
@@ -57,6 +59,7 @@ class EffectCrashesTest {
                         charges.add(new Charge(effect.node(), effect.operationKey()));
                         return "paid";
                       })
+                  .withTimeout(Duration.ofHours(1))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call();
             } catch (OutcomeUnknownException unknown) {
@@ -70,7 +73,7 @@ class EffectCrashesTest {
       return order(what);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String order(String what) {
       return what + " ordered";
     }

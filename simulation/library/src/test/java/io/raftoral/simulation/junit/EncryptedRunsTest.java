@@ -56,6 +56,7 @@ class EncryptedRunsTest {
                           }
                           return "receipt";
                         })
+                    .withTimeout(Duration.ofHours(1))
                     .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
                     .call();
             List<String> both =
@@ -144,6 +145,8 @@ class EncryptedRunsTest {
                           throw new IllegalStateException(
                               "no " + name, new IllegalArgumentException(name));
                         })
+                    .withTimeout(Duration.ofHours(1))
+                    .withRetry(RetryPolicy.NONE)
                     .call());
     try (SimulatedCluster cluster =
         SimulatedCluster.of(1)

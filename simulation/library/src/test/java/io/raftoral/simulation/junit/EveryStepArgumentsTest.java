@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class EveryStepArgumentsTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Payment {
     private final List<String> authorizations;
 
@@ -26,29 +26,18 @@ class EveryStepArgumentsTest {
       audit(Workflow.now());
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int authorize(boolean idempotent) {
       authorizations.add(Workflow.operationKey());
       return idempotent ? authorizations.indexOf(Workflow.operationKey()) : authorizations.size();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int capture(int authorization) {
       return authorization;
     }
 
-    @SideEffect
-    void audit(Instant time) {}
-  }
-
-  @DistributedWorkflow(edition = 1)
-  public static class Audit {
-    public void run() {
-      audit(Workflow.now());
-      audit(Workflow.now());
-    }
-
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void audit(Instant time) {}
   }
 
@@ -58,7 +47,6 @@ class EveryStepArgumentsTest {
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
           .register(Payment.class, authorizations)
-          .register(Audit.class)
           .reset(authorizations::clear)
           .build();
 
@@ -78,10 +66,5 @@ class EveryStepArgumentsTest {
     assertThatThrownBy(() -> steps.survives(Disaster.LEADER_CRASH))
         .hasMessageContaining("ignoringArgumentsOf(\"audit\")");
     steps.ignoringArgumentsOf("audit").survives(Disaster.LEADER_CRASH);
-  }
-
-  @Test
-  void edition1ArgumentsAreNotCompared() {
-    cluster.everyStepOf(Audit::run, "a").survives(Disaster.LEADER_CRASH);
   }
 }

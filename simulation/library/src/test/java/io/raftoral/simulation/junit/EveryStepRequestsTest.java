@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class EveryStepRequestsTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Order {
     private final List<String> calls;
     @Replicated private String address = "";
@@ -61,7 +61,7 @@ class EveryStepRequestsTest {
       address = other;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String call(String what) {
       calls.add(what);
       return what;

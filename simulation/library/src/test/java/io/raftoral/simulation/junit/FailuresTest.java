@@ -3,9 +3,11 @@ package io.raftoral.simulation.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.net.ConnectException;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** How workflow failures are reported to a test. */
@@ -25,6 +27,8 @@ class FailuresTest {
                         throw new IllegalStateException(
                             "payment failed", new ConnectException("Connection refused: bank:443"));
                       })
+                  .withTimeout(Duration.ofHours(1))
+                  .withRetry(RetryPolicy.NONE)
                   .call());
 
   @Test

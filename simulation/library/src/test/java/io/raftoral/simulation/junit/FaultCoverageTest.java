@@ -10,7 +10,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Update;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A fault that a test asks for really happens, and a correct workflow survives it. */
 class FaultCoverageTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Plan {
     private final List<String> charges;
     private String receipt = "";
@@ -50,7 +49,7 @@ class FaultCoverageTest {
       return "upgraded";
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String charge(String what) {
       charges.add(Workflow.operationKey());
       return what;
@@ -116,25 +115,26 @@ class FaultCoverageTest {
     Duration time = Duration.ofMinutes(1);
     var type =
         WorkflowType.of(
-                "late",
-                1,
-                String.class,
-                Boolean.class,
-                (context, _) -> {
-                  switch (wait) {
-                    case "sleep" -> context.sleep(time);
-                    case "signal" -> context.receive("go", String.class);
-                    default ->
-                        context
-                            .sideEffect(
-                                "slow",
-                                String.class,
-                                _ -> SimulatedCall.taking(time).call(() -> ""))
-                            .call();
-                  }
-                  return context.sideEffect("charge", Boolean.class, _ -> charges.add("")).call();
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "late",
+            1,
+            String.class,
+            Boolean.class,
+            (context, _) -> {
+              switch (wait) {
+                case "sleep" -> context.sleep(time);
+                case "signal" -> context.receive("go", String.class);
+                default ->
+                    context
+                        .sideEffect(
+                            "slow", String.class, _ -> SimulatedCall.taking(time).call(() -> ""))
+                        .withTimeout(time.multipliedBy(2))
+                        .call();
+              }
+              return context
+                  .sideEffect("charge", Boolean.class, _ -> charges.add(""))
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
+            });
     try (VirtualCluster own =
         builder(3).register(type).owners(everyNode ? Owners.EVERY_NODE : Owners.LEADER).open()) {
       var steps =

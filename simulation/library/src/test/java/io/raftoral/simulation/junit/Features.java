@@ -53,7 +53,7 @@ final class Features {
               try {
                 context.sleep(HOUR);
               } catch (WorkflowCancelledException cancelled) {
-                runEffect(context, "tidy");
+                context.shielded(() -> runEffect(context, "tidy"));
                 throw cancelled;
               }
             }
@@ -72,6 +72,7 @@ final class Features {
                   + " "
                   + context
                       .<String>sideEffect("look", String.class, effect -> "" + effect.headers())
+                      .withTimeout(Duration.ofHours(1))
                       .call());
 
   Features(Ledger ledger) {
@@ -100,6 +101,7 @@ final class Features {
               ledger.write(effect);
               return name;
             })
+        .withTimeout(Duration.ofHours(1))
         .call();
   }
 
@@ -187,6 +189,7 @@ final class Features {
                                 ledger.write(effect);
                                 return 1;
                               })
+                          .withTimeout(Duration.ofHours(1))
                           .withDelivery(Delivery.AT_MOST_ONCE)
                           .call();
                     } catch (OutcomeUnknownException unknown) {
@@ -210,6 +213,7 @@ final class Features {
                               ledger.write(effect);
                               return "paid";
                             })
+                        .withTimeout(Duration.ofHours(1))
                         .withDelivery(Delivery.AT_MOST_ONCE)
                         .withRetry(RetryPolicy.exponential(3, MINUTE))
                         .withVerify(
@@ -253,6 +257,7 @@ final class Features {
                           ledger.write(effect);
                           throw new IllegalArgumentException("wrong number");
                         })
+                    .withTimeout(Duration.ofHours(1))
                     .withRetry(
                         RetryPolicy.exponential(5, MINUTE)
                             .notOn(List.of(IllegalArgumentException.class)))
@@ -438,7 +443,7 @@ final class Features {
                           try {
                             return context.receive("answer", String.class);
                           } catch (WorkflowCancelledException lost) {
-                            runEffect(context, "tidy");
+                            context.shielded(() -> runEffect(context, "tidy"));
                             throw lost;
                           }
                         })),

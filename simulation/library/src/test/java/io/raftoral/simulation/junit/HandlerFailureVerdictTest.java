@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.UpdateFailedException;
-import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class HandlerFailureVerdictTest {
-  private static final WorkflowType<String, String> EDITION_1 =
+  private static final WorkflowType<String, String> ACCOUNT =
       WorkflowType.of(
           "account",
           1,
@@ -25,8 +23,6 @@ class HandlerFailureVerdictTest {
             context.sleep(Duration.ofHours(1));
             return "closed";
           });
-  private static final WorkflowType<String, String> ACCOUNT =
-      EDITION_1.withOldRules(OldRules.EDITION_2);
 
   private static String reject(String amount) {
     throw new IllegalArgumentException("invalid amount " + amount);
@@ -81,15 +77,6 @@ class HandlerFailureVerdictTest {
       SimulatedRun<String> run = cluster.start(ACCOUNT, "ann", "");
       assertThatThrownBy(() -> run.update("withdraw", String.class, "ten"))
           .isInstanceOf(UpdateFailedException.class);
-    }
-  }
-
-  @Test
-  void anEdition1TestKeepsItsVerdict() {
-    try (VirtualCluster cluster = VirtualCluster.of(1).register(EDITION_1).open()) {
-      SimulatedRun<String> run = cluster.start(EDITION_1, "ann", "");
-      run.signal("deposit", "ten");
-      assertThatThrownBy(run::result).isInstanceOf(WorkflowFailedException.class);
     }
   }
 }

@@ -46,6 +46,7 @@ class InterceptorsTest {
                           }
                           return "c";
                         })
+                    .withTimeout(Duration.ofHours(1))
                     .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(1)))
                     .call();
           });

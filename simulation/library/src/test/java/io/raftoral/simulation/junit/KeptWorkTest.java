@@ -34,10 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * In edition 3, work that a failed saga, a losing branch or a cancelled run never used is undone or
- * reported.
- */
+/** Work that a failed saga, a losing branch or a cancelled run never used is undone or reported. */
 class KeptWorkTest {
   private static final TaskType<String, String> BOOK =
       TaskType.of("book", String.class, String.class)

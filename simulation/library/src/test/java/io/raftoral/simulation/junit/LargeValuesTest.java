@@ -116,7 +116,10 @@ class LargeValuesTest {
               }
               context.onUpdate("echo", String.class, String.class, value -> value + "u");
               String made =
-                  context.<String>sideEffect("make", String.class, _ -> input + "e").call();
+                  context
+                      .<String>sideEffect("make", String.class, _ -> input + "e")
+                      .withTimeout(Duration.ofHours(1))
+                      .call();
               context.replicated("made", String.class, "").set(made);
               ChildWorkflow<String> started = context.startChild(child, "c", made);
               started.signal("more", context.receive("more", String.class));
@@ -192,7 +195,10 @@ class LargeValuesTest {
             "w",
             (context, _) -> {
               try {
-                return context.<String>sideEffect("make", String.class, _ -> LARGE).call()
+                return context
+                        .<String>sideEffect("make", String.class, _ -> LARGE)
+                        .withTimeout(Duration.ofHours(1))
+                        .call()
                     + context.receive("go", String.class);
               } catch (RuntimeException visible) {
                 return visible.toString();
@@ -278,7 +284,10 @@ class LargeValuesTest {
         type(
             "w",
             (context, _) ->
-                context.<String>sideEffect("make", String.class, _ -> HUGE + HUGE).call());
+                context
+                    .<String>sideEffect("make", String.class, _ -> HUGE + HUGE)
+                    .withTimeout(Duration.ofHours(1))
+                    .call());
     try (VirtualCluster cluster = cluster(type).open()) {
       assertThatThrownBy(() -> cluster.client().start(type, "a", HUGE + HUGE))
           .isInstanceOf(LimitExceededException.class)
@@ -308,7 +317,11 @@ class LargeValuesTest {
         type(
             "w",
             (context, input) -> {
-              var _ = context.<String>sideEffect("make", String.class, _ -> input).call();
+              var _ =
+                  context
+                      .<String>sideEffect("make", String.class, _ -> input)
+                      .withTimeout(Duration.ofHours(1))
+                      .call();
               throw new IllegalStateException("a bug");
             });
     try (VirtualCluster cluster = cluster(type).open()) {

@@ -45,13 +45,12 @@ class LeftoverWorkTest {
   private static final String NONE = "";
 
   private final List<String> calls = new ArrayList<>();
-  private int edition = 3;
+  private OldRules rules = OldRules.NONE;
   private int nodes = 1;
   private WorkflowCode<String, String> childCode = (_, input) -> input;
 
   private WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.ofEdition(edition));
+    return WorkflowType.of(name, 1, String.class, String.class, code).withOldRules(rules);
   }
 
   private WorkflowType<String, String> childType() {
@@ -288,7 +287,7 @@ class LeftoverWorkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anOlderRunUnderEdition3CodeIsWarnedOfItsOpenChild(boolean shielded) {
+  void aStoredEdition2RunIsWarnedOfItsOpenChild(boolean shielded) {
     childCode = (context, _) -> sleep(context, 60_000);
     WorkflowCode<String, String> code =
         (context, _) -> {
@@ -297,13 +296,13 @@ class LeftoverWorkTest {
               ? context.shielded(() -> context.startChild(childType(), "c", "").id())
               : context.startChild(childType(), "c", "").id();
         };
-    edition = 2;
+    rules = OldRules.EDITION_2;
 
     String warnings =
         run(
             code,
             cluster -> {
-              edition = 3;
+              rules = OldRules.NONE;
               cluster.deploy(type("main", code), childType());
               cluster.client().handle("w", String.class).signal("go", "");
             });
@@ -488,9 +487,8 @@ class LeftoverWorkTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, file, ''", "2, network, step charge", "3, file, step charge"})
-  void anOlderEditionDoesNotDoubtAFileError(int codeEdition, String error, String warned) {
-    edition = codeEdition;
+  @ValueSource(strings = {"file", "network"})
+  void anyIoErrorOfAnAtMostOnceStepIsInDoubt(String error) {
     IOException failure =
         error.equals("file") ? new NoSuchFileException("a") : new IOException("reset");
 
@@ -500,7 +498,7 @@ class LeftoverWorkTest {
                 orElse(failing(context, failure).withDelivery(Delivery.AT_MOST_ONCE))
                     + context.receive("never", String.class));
 
-    assertThat(warnings).isEqualTo(warned);
+    assertThat(warnings).isEqualTo("step charge");
   }
 
   @ParameterizedTest
@@ -576,33 +574,6 @@ class LeftoverWorkTest {
                     ::call);
 
     assertThat(run(code)).isEmpty();
-  }
-
-  @Test
-  void aDoubtThatOlderCodeHasPassedIsStillReportedWhenItsSagaCompensates() {
-    WorkflowCode<String, String> code =
-        (context, _) ->
-            refundable(
-                context,
-                () ->
-                    orElse(
-                            failing(context, new SocketTimeoutException())
-                                .withRetry(RetryPolicy.NONE))
-                        + sleep(context, 600_000));
-    edition = 2;
-
-    String warnings =
-        run(
-            code,
-            cluster -> {
-              cluster.advance(ofSeconds(1));
-              assertThat(summary(cluster)).isEmpty();
-              edition = 3;
-              cluster.deploy(type("main", code), childType());
-              cancelSoon(cluster);
-            });
-
-    assertThat(warnings).isEqualTo("step charge");
   }
 
   private String transfer(WorkflowContext context) {
@@ -712,28 +683,6 @@ class LeftoverWorkTest {
               });
       assertThat(warnings).as("after %d ms", killMs).isEqualTo("step charge");
     }
-  }
-
-  @Test
-  void aDoubtThatOlderCodeHasNotReportedSurvivesTheDeployment() {
-    nodes = 3;
-    edition = 2;
-    WorkflowCode<String, String> code =
-        (context, _) ->
-            orElse(failing(context, new SocketTimeoutException()).withRetry(RetryPolicy.NONE))
-                + sleep(context, 600_000);
-
-    String warnings =
-        run(
-            code,
-            cluster -> {
-              cluster.advance(ofSeconds(1));
-              assertThat(summary(cluster)).isEmpty();
-              edition = 3;
-              cluster.deploy(type("main", code));
-            });
-
-    assertThat(warnings).isEqualTo("step charge");
   }
 
   @Test

@@ -70,6 +70,7 @@ class LongDurationsTest {
               bills.append(
                   context
                       .<String>sideEffect("bill", String.class, call -> plan.get().substring(0, 1))
+                      .withTimeout(Duration.ofHours(1))
                       .call());
             }
             return bills.toString();

@@ -14,7 +14,6 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,8 +30,7 @@ class LostChildrenTest {
 
   /** The input is a behaviour and a number of seconds. */
   private final WorkflowType<String, String> leg =
-      WorkflowType.<String, String>of("leg", 1, String.class, String.class, this::leg)
-          .withEdition(3);
+      WorkflowType.<String, String>of("leg", 1, String.class, String.class, this::leg);
 
   private String leg(WorkflowContext context, String input) {
     Duration time = ofSeconds(Long.parseLong(input.split(" ", 2)[1]));
@@ -75,20 +73,18 @@ class LostChildrenTest {
     return context.race(List.of(task, () -> sleep(context, ofSeconds(10))));
   }
 
-  private static WorkflowType<String, String> type(int edition, WorkflowCode<String, String> code) {
-    return WorkflowType.of("trip", 1, String.class, String.class, code)
-        .withOldRules(OldRules.ofEdition(edition));
+  private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
+    return WorkflowType.of("trip", 1, String.class, String.class, code);
   }
 
   private record Observed(RunStatus status, long seconds, List<String> warnings) {}
 
   private Observed run(WorkflowCode<String, String> code) {
-    return run(3, code, _ -> {});
+    return run(code, _ -> {});
   }
 
-  private Observed run(
-      int edition, WorkflowCode<String, String> code, Consumer<VirtualCluster> meanwhile) {
-    var type = type(edition, code);
+  private Observed run(WorkflowCode<String, String> code, Consumer<VirtualCluster> meanwhile) {
+    var type = type(code);
     try (VirtualCluster cluster =
         VirtualCluster.of(1).register(type, leg).queue("q", QueueLimits.NONE).open()) {
       cluster.client().queues().pause("q");
@@ -127,12 +123,10 @@ class LostChildrenTest {
     assertThat(observed.warnings()).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void aRaceEndsWhenTheJournalIsFull(int edition) {
+  @Test
+  void aRaceEndsWhenTheJournalIsFull() {
     Observed observed =
         run(
-            edition,
             (context, _) -> {
               try {
                 return context.<String>race(
@@ -157,7 +151,6 @@ class LostChildrenTest {
     List<String> handled = new ArrayList<>();
     Observed observed =
         run(
-            3,
             (context, input) ->
                 !input.isEmpty()
                     ? input
@@ -224,7 +217,6 @@ class LostChildrenTest {
   void aHarmlessSignalDuringACompensationIsNotReported(String form) {
     Observed observed =
         run(
-            3,
             (context, _) -> {
               AtomicBoolean expired = new AtomicBoolean();
               AtomicBoolean confirmed = new AtomicBoolean();
@@ -261,7 +253,7 @@ class LostChildrenTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 4, 5, 6, 7, 8, 9, 10, 11})
   void aRestartInsideTheWaitEnds(int position) {
-    var type = type(3, (context, _) -> raceTimer(context, () -> child(context, "shielded 60")));
+    var type = type((context, _) -> raceTimer(context, () -> child(context, "shielded 60")));
     try (VirtualCluster cluster = VirtualCluster.of(3).register(type, leg).open()) {
       cluster.start(type, "w", "");
       cluster.advance(ofSeconds(position % 2 == 0 ? 30 : 90));
@@ -274,12 +266,10 @@ class LostChildrenTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  void aCancellationDuringTheWaitUndoesTheSaga(int edition) {
+  @Test
+  void aCancellationDuringTheWaitUndoesTheSaga() {
     Observed observed =
         run(
-            edition,
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -288,7 +278,7 @@ class LostChildrenTest {
                       return raceTimer(context, () -> child(context, "shielded 600"));
                     }),
             cluster -> {
-              cluster.advance(ofSeconds(edition == 2 ? 5 : 60));
+              cluster.advance(ofSeconds(60));
               cluster.client().cancel("w", "stop");
             });
 
@@ -299,7 +289,6 @@ class LostChildrenTest {
   void aHandlerContinuesAsNewDuringTheWait() {
     Observed observed =
         run(
-            3,
             (context, input) -> {
               context.onSignal("roll", String.class, _ -> context.continueAsNew("next"));
               return input.isEmpty()
@@ -318,7 +307,6 @@ class LostChildrenTest {
   void aRaceInAHandlerWaitsForItsChild() {
     Observed observed =
         run(
-            3,
             (context, _) -> {
               context.onSignal(
                   "go", String.class, _ -> raceTimer(context, () -> child(context, "books 20")));

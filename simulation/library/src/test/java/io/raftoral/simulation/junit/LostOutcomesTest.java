@@ -39,6 +39,7 @@ class LostOutcomesTest {
                         posts.add(effect.idempotencyKey());
                         return "posted " + text;
                       })
+                  .withTimeout(Duration.ofHours(1))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
                   // This service has no requests in flight, so a missing post will never arrive.
@@ -68,6 +69,7 @@ class LostOutcomesTest {
                         }
                         return parts;
                       })
+                  .withTimeout(Duration.ofHours(1))
                   .call());
 
   private final WorkflowType<Integer, String> parentWithBranches =

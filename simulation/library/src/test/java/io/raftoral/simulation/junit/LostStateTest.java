@@ -19,7 +19,6 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.lint.LintPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What each edition does with state that JSON omits, and that side effects run at most once. */
+/** State that JSON omits is never lost silently, and never makes a side effect run twice. */
 class LostStateTest {
   static class Account {
     public final List<Integer> prices = new ArrayList<>();
@@ -46,10 +45,9 @@ class LostStateTest {
 
   private final AtomicInteger calls = new AtomicInteger();
 
-  private WorkflowType<String, String> charging(Class<? super Account> declared, int edition) {
+  private WorkflowType<String, String> charging(Class<? super Account> declared) {
     return WorkflowType.of(
-            "charge", 1, String.class, String.class, new Charge(TypeRef.of(declared), calls))
-        .withOldRules(OldRules.ofEdition(edition));
+        "charge", 1, String.class, String.class, new Charge(TypeRef.of(declared), calls));
   }
 
   private record Charge(TypeRef<Object> declared, AtomicInteger calls)
@@ -65,6 +63,7 @@ class LostStateTest {
                     calls.incrementAndGet();
                     return Account.sample();
                   })
+              .withTimeout(Duration.ofHours(1))
               .call();
       context.sleep(Duration.ofMinutes(1));
       return result instanceof Account account ? account.prices + " " + account.balance : "";
@@ -72,8 +71,8 @@ class LostStateTest {
   }
 
   @Test
-  void edition1ContinuesWithWhatTheJsonHasAlsoAfterAFailover() {
-    WorkflowType<String, String> type = charging(Account.class, 1);
+  void aStoredEdition1RunContinuesWithWhatTheJsonHasAlsoAfterAFailover() {
+    WorkflowType<String, String> type = charging(Account.class).withOldRules(OldRules.EDITION_1);
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(type).build().open()) {
       SimulatedRun<String> run = cluster.start(type, "a", "");
       cluster.advance(Duration.ofSeconds(5));
@@ -84,8 +83,8 @@ class LostStateTest {
   }
 
   @Test
-  void edition2DoesNotRunAnEffectWhoseDeclaredResultLosesState() {
-    WorkflowType<String, String> type = charging(Account.class, 2);
+  void anEffectWhoseDeclaredResultLosesStateDoesNotRun() {
+    WorkflowType<String, String> type = charging(Account.class);
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).build().open()) {
       assertThatThrownBy(cluster.start(type, "a", "")::result)
           .hasMessageContainingAll("was not run", "\"balance\"");
@@ -94,8 +93,8 @@ class LostStateTest {
   }
 
   @Test
-  void edition2RecordsAnActualResultThatLosesStateAndBlocks() {
-    WorkflowType<String, String> type = charging(Object.class, 2);
+  void anActualResultThatLosesStateIsRecordedAndBlocks() {
+    WorkflowType<String, String> type = charging(Object.class);
     assertThatThrownBy(
             () -> {
               try (SimulatedCluster cluster =
@@ -110,29 +109,27 @@ class LostStateTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"child", "signal", "continuation", "computation", "task"})
-  void edition2RejectsEveryValueThatWorkflowCodeSends(String use) {
+  void everyValueThatWorkflowCodeSendsIsChecked(String use) {
     WorkflowType<Account, String> child =
         WorkflowType.of("child", 1, Account.class, String.class, (context, input) -> "");
     TaskType<Account, String> task =
         TaskType.of("task", Account.class, String.class).withRetry(RetryPolicy.NONE);
     WorkflowType<Account, String> type =
         WorkflowType.of(
-                "send",
-                1,
-                Account.class,
-                String.class,
-                (context, input) -> {
-                  switch (use) {
-                    case "child" -> context.startChild(child, "b", Account.sample());
-                    case "signal" -> context.signal("b", "account", Account.sample());
-                    case "computation" ->
-                        context.compute("account", Account.class, Account::sample);
-                    case "task" -> context.task(task, Account.sample()).call();
-                    default -> context.continueAsNew(Account.sample());
-                  }
-                  return "";
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "send",
+            1,
+            Account.class,
+            String.class,
+            (context, input) -> {
+              switch (use) {
+                case "child" -> context.startChild(child, "b", Account.sample());
+                case "signal" -> context.signal("b", "account", Account.sample());
+                case "computation" -> context.compute("account", Account.class, Account::sample);
+                case "task" -> context.task(task, Account.sample()).call();
+                default -> context.continueAsNew(Account.sample());
+              }
+              return "";
+            });
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type, child).build().open()) {
       assertThatThrownBy(cluster.start(type, "a", new Account())::result)
           .isInstanceOf(WorkflowFailedException.class)
@@ -173,6 +170,7 @@ class LostStateTest {
                           wallet.coupons.add(new Coupon("c", 5));
                           return wallet;
                         })
+                    .withTimeout(Duration.ofHours(1))
                     .call());
     assertThatThrownBy(
             () -> {
@@ -211,17 +209,17 @@ class LostStateTest {
 
   @ParameterizedTest
   @MethodSource("resultsThatCannotBeStored")
-  <T> void edition2BlocksInsteadOfFailingAnEffectWhoseResultCannotBeStored(
+  <T> void aResultThatCannotBeStoredBlocksTheRunButThrowsInAStoredEdition1Run(
       Class<T> declared, T result, String reason) {
-    assertThatThrownBy(() -> chargeWithFallback(declared, result, 2))
+    assertThatThrownBy(() -> chargeWithFallback(declared, result, OldRules.NONE))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(reason);
     assertThat(calls).hasValue(1);
 
-    assertThat(chargeWithFallback(declared, result, 1)).isEqualTo("fallback");
+    assertThat(chargeWithFallback(declared, result, OldRules.EDITION_1)).isEqualTo("fallback");
   }
 
-  private <T> String chargeWithFallback(Class<T> declared, T result, int edition) {
+  private <T> String chargeWithFallback(Class<T> declared, T result, OldRules rules) {
     WorkflowCode<String, String> code =
         (context, input) -> {
           try {
@@ -233,6 +231,7 @@ class LostStateTest {
                       calls.incrementAndGet();
                       return result;
                     })
+                .withTimeout(Duration.ofHours(1))
                 .call();
             return "charged";
           } catch (PayloadException failed) {
@@ -240,14 +239,13 @@ class LostStateTest {
           }
         };
     WorkflowType<String, String> type =
-        WorkflowType.of("pay", 1, String.class, String.class, code)
-            .withOldRules(OldRules.ofEdition(edition));
+        WorkflowType.of("pay", 1, String.class, String.class, code).withOldRules(rules);
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).build().open()) {
       return cluster.start(type, "a", "").result();
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class TakesProtobuf {
     public void run(com.google.protobuf.Api api) {}
   }
@@ -263,16 +261,15 @@ class LostStateTest {
   void anEncryptedBeanKeepsItsFinalListAcrossARestart() {
     WorkflowType<Account, Account> type =
         WorkflowType.of(
-                "merge",
-                1,
-                Account.class,
-                Account.class,
-                (context, input) -> {
-                  input.prices.addAll(context.receive("more", Account.class).prices);
-                  context.sleep(Duration.ofMinutes(1));
-                  return input;
-                })
-            .withOldRules(OldRules.EDITION_2);
+            "merge",
+            1,
+            Account.class,
+            Account.class,
+            (context, input) -> {
+              input.prices.addAll(context.receive("more", Account.class).prices);
+              context.sleep(Duration.ofMinutes(1));
+              return input;
+            });
     Account account = new Account();
     account.prices.add(70);
     try (SimulatedCluster cluster =
@@ -295,19 +292,14 @@ class LostStateTest {
   static class Savings extends Account {}
 
   @DistributedWorkflow
-  static class Lenient {
-    public void run(List<Savings> accounts) {}
-  }
-
-  @DistributedWorkflow(edition = 2)
-  static class Strict {
+  static class TakesSavings {
     public void run(List<Savings> accounts) {}
   }
 
   @Test
-  void onlyEdition2RefusesToRegisterAClassWithAnInheritedUnwrittenField() {
-    NodeBuilder node = Raftoral.node("n1").lint(LintPolicy.parse("error")).register(Lenient.class);
-    assertThatThrownBy(() -> node.register(Strict.class))
+  void aClassWithAnInheritedUnwrittenFieldIsNotRegistered() {
+    NodeBuilder node = Raftoral.node("n1");
+    assertThatThrownBy(() -> node.register(TakesSavings.class))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll("\"balance\"", "transient");
   }

@@ -8,7 +8,6 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
@@ -72,6 +71,7 @@ class MarkerRolloutTest {
   private void call(WorkflowContext context, String effect) {
     context
         .sideEffect(effect, Boolean.class, call -> effects.add(effect + " " + call.workflowId()))
+        .withTimeout(Duration.ofHours(1))
         .call();
   }
 
@@ -243,12 +243,12 @@ class MarkerRolloutTest {
       return ship();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private void charge() {
       effects.add("charge");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String ship() {
       effects.add("ship");
       return "shipped";
@@ -271,12 +271,12 @@ class MarkerRolloutTest {
       return ship();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private void charge() {
       effects.add("charge");
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     private String ship() {
       effects.add("ship");
       return "shipped";
@@ -341,30 +341,28 @@ class MarkerRolloutTest {
 
   @ParameterizedTest
   @MethodSource("owners")
-  void branchesThatWereForkedBeforeTheRolloutKeepTheOldPath(Owners owners) {
-    assertThat(shipAcrossRollout(owners, Scheduling.THREADS)).isEqualTo("a0, b0");
+  void branchesOfAStoredThreadsRunThatWereForkedBeforeTheRolloutKeepTheOldPath(Owners owners) {
+    assertThat(shipAcrossRollout(owners, OldRules.THREADS)).isEqualTo("a0, b0");
     assertThat(effects).containsExactly("fee young", "fee young");
   }
 
   @ParameterizedTest
   @MethodSource("owners")
-  void cooperativeItemThatStartsAfterTheRolloutTakesTheNewPath(Owners owners) {
-    assertThat(shipAcrossRollout(owners, Scheduling.COOPERATIVE)).isEqualTo("a0, b1");
+  void anItemThatStartsAfterTheRolloutTakesTheNewPath(Owners owners) {
+    assertThat(shipAcrossRollout(owners, OldRules.NONE)).isEqualTo("a0, b1");
     assertThat(effects).containsExactlyInAnyOrder("fee old", "fee young", "fee young");
   }
 
   /** Returns the result of the run that forked before the rollout. */
-  private String shipAcrossRollout(Owners owners, Scheduling scheduling) {
+  private String shipAcrossRollout(Owners owners, OldRules rules) {
     WorkflowType<String, String> before =
-        order((context, id) -> shipInBranches(context, () -> 0))
-            .withOldRules(scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1);
+        order((context, id) -> shipInBranches(context, () -> 0)).withOldRules(rules);
     try (SimulatedCluster cluster = open(owners, before)) {
       SimulatedRun<String> old = cluster.start(before, "old", "");
       cluster.advance(SHORT_WAIT);
       cluster.deploy(
           order((context, id) -> shipInBranches(context, () -> context.version("fee", 1)))
-              .withOldRules(
-                  scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1));
+              .withOldRules(rules));
       SimulatedRun<String> newRuns = cluster.start(before, "young", "");
       for (String parcel : List.of("a", "b")) {
         old.signal("paid " + parcel, parcel);

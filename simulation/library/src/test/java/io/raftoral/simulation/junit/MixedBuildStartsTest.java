@@ -179,6 +179,7 @@ class MixedBuildStartsTest {
             context
                 .sideEffect(
                     "note", Boolean.class, call -> scheduledCalls.add("v" + version + " " + value))
+                .withTimeout(Duration.ofHours(1))
                 .call());
   }
 

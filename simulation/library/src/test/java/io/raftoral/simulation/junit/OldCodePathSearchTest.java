@@ -25,7 +25,10 @@ class OldCodePathSearchTest {
           (context, text) -> {
             String channel = newCodeDeployed.get() && context.changed("by-mail") ? "mail" : "post";
             String sent =
-                context.<String>sideEffect(channel, String.class, effect -> channel).call();
+                context
+                    .<String>sideEffect(channel, String.class, effect -> channel)
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
             context.sleep(Duration.ofDays(30));
             return sent;
           });

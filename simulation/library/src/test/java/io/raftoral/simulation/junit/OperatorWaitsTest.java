@@ -38,7 +38,7 @@ class OperatorWaitsTest {
     Runnable operate = () -> {};
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Order {
     private final Shop shop;
 
@@ -80,23 +80,10 @@ class OperatorWaitsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
-  public static class OldOrder {
-    public void run() {
-      reserve();
-    }
-
-    @SideEffect(retry = @Retry(attempts = 2, thenWait = true))
-    void reserve() {
-      throw new OutOfStock("no more hats");
-    }
-  }
-
   private final Shop shop = new Shop();
 
   @RegisterExtension
-  final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(Order.class, shop).register(OldOrder.class).build();
+  final SimulatedCluster cluster = SimulatedCluster.of(3).register(Order.class, shop).build();
 
   private static void assertExplained(ThrowingCallable wait) {
     assertThatThrownBy(wait)
@@ -180,13 +167,5 @@ class OperatorWaitsTest {
         .withRequestsAfter(Duration.ofDays(1), client -> client.cancel("order", "give up"))
         .survives(Disaster.LEADER_CRASH);
     steps.survivesCancellation();
-  }
-
-  @Test
-  void anOlderEditionOnlyTimesOut() {
-    var run = cluster.start(OldOrder::run, "order");
-    assertThatThrownBy(() -> run.result(Duration.ofHours(1)))
-        .isInstanceOf(StillRunningException.class)
-        .hasNoCause();
   }
 }

@@ -3,6 +3,7 @@ package io.raftoral.simulation.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonKey;
 import io.raftoral.workflow.RaftoralClient;
@@ -20,7 +21,11 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 
 /** Values as other systems send them, and as libraries define them. */
 class OutsideValuesTest {
@@ -33,7 +38,7 @@ class OutsideValuesTest {
     }
   }
 
-  private static WorkflowType<Body, String> type(int edition) {
+  private static WorkflowType<Body, String> type(OldRules rules) {
     return WorkflowType.<Body, String>of(
             "w",
             1,
@@ -41,18 +46,19 @@ class OutsideValuesTest {
             String.class,
             (context, input) -> input.shown() + ", " + context.receive("go", Body.class).shown())
         .withQuery("show", Body.class, String.class, (_, argument) -> argument.shown())
-        .withOldRules(OldRules.ofEdition(edition));
+        .withOldRules(rules);
   }
 
   @Test
-  void anOpenRunKeepsTheNumbersOfItsEdition() {
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(type(2)).build().open()) {
+  void aStoredEdition2RunKeepsItsRoundedNumbers() {
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).register(type(OldRules.EDITION_2)).build().open()) {
       RaftoralClient client = cluster.client();
       client.start("w", "old", BODY);
       client.start("w", "bytes", BYTE);
-      cluster.deployTo(cluster.nodes().subList(0, 2), type(3));
+      cluster.deployTo(cluster.nodes().subList(0, 2), type(OldRules.NONE));
       client.start("w", "during", BODY);
-      cluster.deploy(type(3));
+      cluster.deploy(type(OldRules.NONE));
       client.start("w", "new", BODY);
       cluster.advance(Duration.ofSeconds(1));
 
@@ -108,7 +114,7 @@ class OutsideValuesTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Webhook {
     private final ReplicatedMap<Sku, Integer> stock = new ReplicatedMap<>("stock");
     @Replicated private @Nullable Err error;
@@ -138,6 +144,57 @@ class OutsideValuesTest {
           .isEqualTo("{Sku[code=a]=1} " + Declined.class.getName() + ": no");
       cluster.advance(Duration.ofHours(1));
       assertThat(run.result()).isEqualTo("19.90");
+    }
+  }
+
+  static final class Line {
+    public final int quantity;
+    public final int cents;
+    private final int total;
+
+    @JsonCreator
+    Line(int quantity, int cents) {
+      this.quantity = quantity;
+      this.cents = cents;
+      total = quantity * cents;
+    }
+
+    public int getTotal() {
+      return total;
+    }
+  }
+
+  @Test
+  void aRequestSetsAFieldThatTheConstructorComputed() {
+    var type = WorkflowType.of("w", 1, Line.class, Integer.class, (_, line) -> line.getTotal());
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      RaftoralClient client = cluster.client();
+      String line = "{\"quantity\":3,\"cents\":500,\"total\":%s}";
+
+      assertThat(client.start("w", "w", line.formatted("500")).result()).isEqualTo("500");
+      assertThatThrownBy(() -> client.start("w", "unreadable", line.formatted("\"$15\"")))
+          .isInstanceOf(RefusedException.class)
+          .hasMessageContaining("total");
+    }
+  }
+
+  sealed interface Event {}
+
+  record Seen(@JsonDeserialize(using = WholeSeconds.class) long at) implements Event {}
+
+  static final class WholeSeconds extends ValueDeserializer<Long> {
+    @Override
+    public Long deserialize(JsonParser parser, DeserializationContext context) {
+      return parser.getLongValue();
+    }
+  }
+
+  @Test
+  void anApplicationsDeserializerMayDropAFraction() {
+    var type = WorkflowType.of("w", 1, Event.class, String.class, (_, event) -> event.toString());
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      assertThat(cluster.client().start("w", "w", "{\"at\":19.99,\"@type\":\"Seen\"}").result())
+          .isEqualTo("\"Seen[at=19]\"");
     }
   }
 }

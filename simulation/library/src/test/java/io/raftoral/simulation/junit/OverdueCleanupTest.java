@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OverdueCleanupTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Order {
     public String run() {
       return Workflow.saga(
@@ -26,7 +26,7 @@ class OverdueCleanupTest {
           });
     }
 
-    @SideEffect(limit = "bank")
+    @SideEffect(timeout = "1h", limit = "bank")
     void refund() {}
   }
 

@@ -8,7 +8,6 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -28,19 +27,22 @@ class OwnerReadsTest {
           1,
           String.class,
           String.class,
-          (context, text) -> context.sideEffect("echo", String.class, _ -> text).call());
+          (context, text) ->
+              context
+                  .sideEffect("echo", String.class, _ -> text)
+                  .withTimeout(Duration.ofHours(1))
+                  .call());
 
   private static final WorkflowType<String, String> STATUS =
       WorkflowType.of(
-              "status",
-              1,
-              String.class,
-              String.class,
-              (context, text) -> {
-                context.replicated("status", String.class, "").set(text);
-                return text;
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "status",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            context.replicated("status", String.class, "").set(text);
+            return text;
+          });
 
   @RegisterExtension
   final SimulatedCluster cluster =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.PerRun;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class PerRunDependenciesTest {
   /** Mutates its constructor argument. */
   @DistributedWorkflow
+  @AllowNondeterminism(reason = "each run has its own builder", rules = "io")
   public static class Greeting {
     private final StringBuilder text;
     private final String name;

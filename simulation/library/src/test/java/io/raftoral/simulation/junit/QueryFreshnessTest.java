@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCancelledException;
@@ -34,16 +33,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that a query reflects all earlier requests to its run, in both {@link Scheduling} modes. A
- * query has "settled" once the run has processed those requests.
+ * Tests that a query reflects all earlier requests to its run, also in a stored {@code THREADS}
+ * run. A query has "settled" once the run has processed those requests.
  */
-@ParameterizedClass
-@EnumSource(
-    value = Scheduling.class,
-    names = {"COOPERATIVE", "THREADS"})
+@ParameterizedClass(name = "stored THREADS runs: {0}")
+@ValueSource(booleans = {false, true})
 class QueryFreshnessTest {
   record Cart(List<String> items) {}
 
@@ -133,7 +130,7 @@ class QueryFreshnessTest {
         Workflow.sleep(Duration.ofDays(100));
       } catch (WorkflowCancelledException _) {
         status = "WITHDRAWN";
-        Workflow.sleep(Duration.ofDays(1));
+        Workflow.shielded(() -> Workflow.sleep(Duration.ofDays(1)));
       }
       notes.add("archived");
     }
@@ -195,7 +192,7 @@ class QueryFreshnessTest {
       charge();
     }
 
-    @SideEffect(retry = @Retry(attempts = 3))
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 3))
     void charge() {
       if (Workflow.attempt() < 3) {
         throw new IllegalStateException("the bank is down");
@@ -225,7 +222,7 @@ class QueryFreshnessTest {
       return rows;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int load() {
       return 1;
     }
@@ -265,13 +262,10 @@ class QueryFreshnessTest {
 
   @RegisterExtension final SimulatedCluster cluster;
 
-  QueryFreshnessTest(Scheduling scheduling) {
+  QueryFreshnessTest(boolean areStored) {
     SimulatedCluster.Builder builder = SimulatedCluster.of(3);
     TYPES.forEach(
-        type ->
-            builder.register(
-                type.withOldRules(
-                    scheduling == Scheduling.THREADS ? OldRules.THREADS : OldRules.EDITION_1)));
+        type -> builder.register(type.withOldRules(areStored ? OldRules.THREADS : OldRules.NONE)));
     cluster = builder.build();
   }
 

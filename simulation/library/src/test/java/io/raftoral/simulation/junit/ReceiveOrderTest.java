@@ -7,7 +7,6 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -51,10 +50,9 @@ class ReceiveOrderTest {
   }
 
   /** The owner's death lets the update reach the inbox before the code has resumed. */
-  private static Observed changeAfterApproval(int edition, String form) {
+  private static Observed changeAfterApproval(String form) {
     var type =
-        WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approve)
-            .withOldRules(OldRules.ofEdition(edition));
+        WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approve);
     try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
       var run = cluster.start(type, "p", form);
       cluster.advance(Duration.ofMinutes(1));
@@ -73,7 +71,7 @@ class ReceiveOrderTest {
   @ParameterizedTest
   @ValueSource(strings = {"guarded", "race", "all", "nested"})
   void aValidatorSeesWhatTheCodeDidWithTheSignal(String form) {
-    Observed observed = changeAfterApproval(3, form);
+    Observed observed = changeAfterApproval(form);
 
     assertThat(observed.approved()).isEqualTo(2_000);
     assertThat(observed.refusal()).isInstanceOf(UpdateFailedException.class);
@@ -82,13 +80,13 @@ class ReceiveOrderTest {
 
   @Test
   void anUnguardedUpdateIsReportedAsLate() {
-    assertThat(changeAfterApproval(3, "unguarded"))
+    assertThat(changeAfterApproval("unguarded"))
         .isEqualTo(new Observed(2_000, null, List.of(RunWarning.LATE_MESSAGE)));
   }
 
   @Test
   void aRunWithSignalHandlersHandlesItsInboxFirstAndWarns() {
-    assertThat(changeAfterApproval(3, "with a signal handler"))
+    assertThat(changeAfterApproval("with a signal handler"))
         .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
   }
 
@@ -117,24 +115,21 @@ class ReceiveOrderTest {
 
   @ParameterizedTest
   @CsvSource({
-    "3, receive, approve change, true",
-    "3, receive, approve set, true",
-    "3, poll, approve change, true",
-    "3, receive, change approve, false",
-    "3, receive, approve rejected, false",
-    "3, receive, change set restart approve, false",
-    "3, receive, change set restart approve set, true",
-    "3, receive, approve change kill, true",
-    "3, receive, approve change deploy, true",
-    "3, receive, approve deploy change, true",
-    "3, receive, change deploy approve, false",
-    "2, receive, approve change, false"
+    "receive, approve change, true",
+    "receive, approve set, true",
+    "poll, approve change, true",
+    "receive, change approve, false",
+    "receive, approve rejected, false",
+    "receive, change set restart approve, false",
+    "receive, change set restart approve set, true",
+    "receive, approve change kill, true",
+    "receive, approve change deploy, true",
+    "receive, approve deploy change, true",
+    "receive, change deploy approve, false"
   })
-  void aHandlerThatOvertakesAWaitingSignalIsReported(
-      int edition, String form, String events, boolean warns) {
+  void aHandlerThatOvertakesAWaitingSignalIsReported(String form, String events, boolean warns) {
     var type =
-        WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approveLater)
-            .withOldRules(OldRules.ofEdition(edition));
+        WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approveLater);
     try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
       cluster.start(type, "p", form);
       for (String event : events.split(" ", -1)) {
@@ -167,20 +162,19 @@ class ReceiveOrderTest {
   void aSignalThatIsOvertakenBeforeAContinuationIsReported(String signals, boolean warns) {
     var type =
         WorkflowType.<Integer, Integer>of(
-                "purchase",
-                1,
-                Integer.class,
-                Integer.class,
-                (context, approved) -> {
-                  if (approved > 0) {
-                    return context.receive("approve", Integer.class) + approved;
-                  }
-                  AtomicInteger amount = new AtomicInteger(2_000);
-                  context.onSignal("set", Integer.class, amount::set);
-                  context.sleep(Duration.ofHours(1));
-                  return context.continueAsNew(amount.get());
-                })
-            .withEdition(3);
+            "purchase",
+            1,
+            Integer.class,
+            Integer.class,
+            (context, approved) -> {
+              if (approved > 0) {
+                return context.receive("approve", Integer.class) + approved;
+              }
+              AtomicInteger amount = new AtomicInteger(2_000);
+              context.onSignal("set", Integer.class, amount::set);
+              context.sleep(Duration.ofHours(1));
+              return context.continueAsNew(amount.get());
+            });
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "p", 0);
       long first = cluster.describe("p").summary().run();
@@ -194,12 +188,5 @@ class ReceiveOrderTest {
           .extracting(RunWarning::kind)
           .isEqualTo(warns ? List.of(RunWarning.CODE) : List.of());
     }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"guarded", "race"})
-  void editionTwoHandlesTheUpdateFirstAndWarns(String form) {
-    assertThat(changeAfterApproval(2, form))
-        .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
   }
 }

@@ -38,7 +38,7 @@ class ResultCheckpointsTest {
     }
   }
 
-  @DistributedWorkflow(name = "Payment", edition = 2)
+  @DistributedWorkflow(name = "Payment")
   static class Payment {
     @Replicated Result<String, Exception> last = new Ok<>("");
 
@@ -53,12 +53,12 @@ class ResultCheckpointsTest {
       return new Err<>(Workflow.task(REVIEW, codeOf(last)).call().error());
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     Result<String, Exception> returning(int code) {
       return new Err<>(new Declined(code + 1));
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h", notOn = Declined.class)
     void throwing(int code) throws Declined {
       throw new Declined(code + 1);
     }
@@ -70,7 +70,7 @@ class ResultCheckpointsTest {
   }
 
   /** The same code with other stack traces. */
-  @DistributedWorkflow(name = "Payment", edition = 2)
+  @DistributedWorkflow(name = "Payment")
   static class MovedPayment extends Payment {
     @Override
     public Result<String, Exception> run(Err<String, Declined> input) {

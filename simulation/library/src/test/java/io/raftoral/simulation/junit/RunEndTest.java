@@ -37,10 +37,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RunEndTest {
   private final List<String> calls = new ArrayList<>();
 
+  private static WorkflowType<Integer, Integer> type(WorkflowCode<Integer, Integer> code) {
+    return WorkflowType.of("account", 1, Integer.class, Integer.class, code);
+  }
+
+  /** Returns a type whose runs are like the stored runs of an edition. */
   private static WorkflowType<Integer, Integer> type(
       int edition, WorkflowCode<Integer, Integer> code) {
-    return WorkflowType.of("account", 1, Integer.class, Integer.class, code)
-        .withOldRules(OldRules.ofEdition(edition));
+    return type(code).withOldRules(OldRules.ofEdition(edition));
   }
 
   private static VirtualCluster open(WorkflowType<?, ?>... types) {
@@ -80,10 +84,8 @@ class RunEndTest {
   }
 
   /** Starts with a balance of 0 and continues as new. The next run returns its final balance. */
-  private WorkflowType<Integer, Integer> account(
-      int edition, WorkflowCode<AtomicInteger, ?> first) {
+  private WorkflowType<Integer, Integer> account(WorkflowCode<AtomicInteger, ?> first) {
     return type(
-        edition,
         (context, initial) -> {
           AtomicInteger balance = new AtomicInteger(initial);
           context.onSignal("deposit", Integer.class, (Integer amount) -> balance.addAndGet(amount));
@@ -97,9 +99,15 @@ class RunEndTest {
         });
   }
 
+  private WorkflowType<Integer, Integer> account(
+      int edition, WorkflowCode<AtomicInteger, ?> first) {
+    return account(first).withOldRules(OldRules.ofEdition(edition));
+  }
+
   @ParameterizedTest(name = "edition {0}, cleanup {1}")
   @CsvSource({"2, step", "3, step", "3, unshielded", "3, sleep", "3, fork", "3, handlers"})
-  void aDepositDuringTheCleanupOfAContinuationReachesTheNextRun(int edition, String cleanup) {
+  void aDepositDuringTheCleanupOfAContinuationReachesTheNextRunExceptInAStoredRun(
+      int edition, String cleanup) {
     var type =
         account(
             edition,
@@ -134,7 +142,6 @@ class RunEndTest {
   void anUpdateDuringThatCleanupIsAnsweredByTheNextRun() {
     var type =
         account(
-            3,
             (context, balance) -> {
               try {
                 return context.<Integer>continueAsNew(balance.get());
@@ -153,7 +160,8 @@ class RunEndTest {
 
   @ParameterizedTest(name = "edition {0}, cleanup in {1}")
   @CsvSource({"2, main", "3, main", "2, handler", "3, handler"})
-  void aDepositAfterAHandlersContinuationReachesTheNextRun(int edition, String place) {
+  void aDepositAfterAHandlersContinuationReachesTheNextRunExceptInAStoredRun(
+      int edition, String place) {
     var type =
         account(
             edition,
@@ -191,7 +199,6 @@ class RunEndTest {
   void cleanupThatAwaitsAMessageGetsItWithAWarning(boolean inBranch) {
     var type =
         account(
-            3,
             (context, balance) -> {
               Callable<Integer> confirm =
                   () -> {
@@ -218,7 +225,6 @@ class RunEndTest {
   void aMessageIsHandledIfTheCodeReturnsAfterFailedCleanupThatSlept() {
     var type =
         type(
-            3,
             (context, _) -> {
               AtomicInteger balance = new AtomicInteger();
               context.onSignal("deposit", Integer.class, (Integer each) -> balance.addAndGet(each));
@@ -245,7 +251,6 @@ class RunEndTest {
   void handlersRunAgainIfFailedCleanupReplacesTheContinuation() {
     var type =
         account(
-            3,
             (context, balance) -> {
               try {
                 try {
@@ -268,7 +273,8 @@ class RunEndTest {
 
   @ParameterizedTest(name = "edition {0}, after {1} s")
   @CsvSource({"2, 5", "3, 5", "3, 1"})
-  void aHandlersContinuationCompensatesTheSagaOfTheMainCode(int edition, int seconds) {
+  void aHandlersContinuationCompensatesTheSagaOfTheMainCodeExceptInAStoredRun(
+      int edition, int seconds) {
     var type =
         account(
             edition,
@@ -299,7 +305,6 @@ class RunEndTest {
   void aSagaThatEndsDuringTheCleanupOfAContinuingHandlerCompensates(boolean inBranch) {
     var type =
         account(
-            3,
             (context, _) -> {
               context.onSignal(
                   "roll",
@@ -347,7 +352,6 @@ class RunEndTest {
       String form, String steps, String warning) {
     var type =
         account(
-            3,
             (context, _) -> {
               context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
               Callable<Integer> charge = () -> step(context, "charge", 3_000);
@@ -385,7 +389,6 @@ class RunEndTest {
   void aFailureThatReplacesAHandlersContinuationIsReported() {
     var type =
         account(
-            3,
             (context, _) -> {
               context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
               throw new IllegalStateException("unexpected " + step(context, "check", 3_000));
@@ -405,7 +408,6 @@ class RunEndTest {
   void aSagaWhoseOwnCodeContinuesKeepsItsSteps() {
     var type =
         account(
-            3,
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -422,7 +424,7 @@ class RunEndTest {
 
   @ParameterizedTest(name = "edition {0}")
   @ValueSource(ints = {2, 3})
-  void aCompensationThatContinuesSkipsNoOther(int edition) {
+  void aCompensationThatContinuesSkipsNoOtherExceptInAStoredRun(int edition) {
     var type =
         account(
             edition,
@@ -469,7 +471,8 @@ class RunEndTest {
 
   @ParameterizedTest(name = "edition {0}, cleanup in the saga: {1}")
   @CsvSource({"2, true", "3, true", "3, false"})
-  void aSagaThatLosesARaceDuringCleanupIsCompensatedOrReported(int edition, boolean inSaga) {
+  void aSagaThatLosesARaceDuringCleanupIsCompensatedOrReportedAlsoInAStoredRun(
+      int edition, boolean inSaga) {
     var type =
         type(
             edition,
@@ -507,8 +510,8 @@ class RunEndTest {
 
   @Test
   void sagasThatTimedOutDuringAnOutageCompensateAfterARollback() {
-    var marked = type(3, new WithMarker());
-    var plain = type(3, this::order);
+    var marked = type(new WithMarker());
+    var plain = type(this::order);
     try (VirtualCluster cluster =
         VirtualCluster.of(1).owners(Owners.EVERY_NODE).register(marked).open()) {
       var withMarker = cluster.engine(1).views().announcedTypes();
@@ -543,7 +546,6 @@ class RunEndTest {
     AtomicBoolean refuses = new AtomicBoolean(!ownerDies);
     var type =
         type(
-            2,
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -558,6 +560,7 @@ class RunEndTest {
                                 }
                                 return SimulatedCall.taking(ofSeconds(30)).call(() -> 0);
                               })
+                          .withTimeout(Duration.ofHours(1))
                           .withRetry(
                               RetryPolicy.exponential(2, ofSeconds(5))
                                   .notExecutedOn(List.of(ConnectException.class)))
@@ -579,7 +582,8 @@ class RunEndTest {
 
   @ParameterizedTest(name = "edition {0}, timed: {1}")
   @CsvSource({"2, false", "3, false", "3, true"})
-  void aCancelledHandlersCompensationGetsTheSignalThatItAwaits(int edition, boolean timed) {
+  void aCancelledHandlersCompensationGetsTheSignalThatItAwaitsAlsoInAStoredRun(
+      int edition, boolean timed) {
     var type =
         type(
             edition,
@@ -624,7 +628,6 @@ class RunEndTest {
   void codeContinuesAfterAnAllThatWasRefusedForItsSize() {
     var type =
         type(
-            2,
             (context, _) -> {
               try {
                 return context
@@ -648,16 +651,14 @@ class RunEndTest {
   @ValueSource(booleans = {false, true})
   void aQueryIsAnsweredWhileACancelledStepFinishes(boolean hasHandler) {
     var type =
-        type(
-                3,
-                (context, _) -> {
-                  ReplicatedVar<Integer> stage = context.replicated("stage", Integer.class, 0);
-                  if (hasHandler) {
-                    context.onSignal("ping", Integer.class, (Integer _) -> {});
-                  }
-                  stage.set(1);
-                  return step(context, "charge", 90_000);
-                })
+        type((context, _) -> {
+              ReplicatedVar<Integer> stage = context.replicated("stage", Integer.class, 0);
+              if (hasHandler) {
+                context.onSignal("ping", Integer.class, (Integer _) -> {});
+              }
+              stage.set(1);
+              return step(context, "charge", 90_000);
+            })
             .withQuery(
                 "stage", Integer.class, (state, _) -> state.variable("stage", Integer.class, 0));
     try (VirtualCluster cluster = open(type)) {
@@ -671,14 +672,11 @@ class RunEndTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, timer", "2, branch", "2, child", "3, timer", "3, branch", "3, child"})
-  void onlyInEdition3AnEventPrecedesLaterSignals(int edition, String event) {
-    var child =
-        WorkflowType.of("child", 1, Integer.class, Integer.class, (c, _) -> sleep(c, 10))
-            .withOldRules(OldRules.EDITION_2);
+  @ValueSource(strings = {"timer", "branch", "child"})
+  void anEventPrecedesLaterSignals(String event) {
+    var child = WorkflowType.of("child", 1, Integer.class, Integer.class, (c, _) -> sleep(c, 10));
     var type =
         type(
-            edition,
             (context, _) -> {
               context.onSignal("work", Integer.class, (Integer _) -> step(context, "work", 1_200));
               switch (event) {
@@ -700,13 +698,13 @@ class RunEndTest {
       }
       cluster.advance(ofSeconds(30));
 
-      assertThat(calls.indexOf("due")).isBetween(edition == 3 ? 10 : 30, edition == 3 ? 14 : 30);
+      assertThat(calls.indexOf("due")).isBetween(10, 14);
     }
   }
 
   @ParameterizedTest(name = "edition {0}")
   @ValueSource(ints = {2, 3})
-  void aShieldedBoundedAllThatLosesARaceStartsNoFurtherItem(int edition) {
+  void aShieldedBoundedAllThatLosesARaceStartsNoFurtherItemExceptInAStoredRun(int edition) {
     var type =
         type(
             edition,
@@ -730,7 +728,7 @@ class RunEndTest {
 
   @ParameterizedTest(name = "edition {0}")
   @ValueSource(ints = {2, 3})
-  void aCancelledAnyWhoseFirstBranchHasFailedEndsAsCancelled(int edition) {
+  void aCancelledAnyWhoseFirstBranchHasFailedEndsAsCancelledExceptInAStoredRun(int edition) {
     var type =
         type(
             edition,
@@ -748,7 +746,7 @@ class RunEndTest {
   }
 
   @Test
-  void anAnyThatLosesARaceAfterAFailureIsNotReported() {
+  void anAnyOfAStoredRunThatLosesARaceAfterAFailureIsNotReported() {
     var type =
         type(
             2,
@@ -767,7 +765,7 @@ class RunEndTest {
 
   @ParameterizedTest(name = "edition {0}")
   @ValueSource(ints = {2, 3})
-  void aShieldedRaceOfACompensatingChildEndsWithItsTimer(int edition) {
+  void aShieldedRaceOfACompensatingChildEndsWithItsTimerExceptInAStoredRun(int edition) {
     var child =
         WorkflowType.of(
                 "child",

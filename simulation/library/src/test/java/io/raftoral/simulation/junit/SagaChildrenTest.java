@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** In edition 3, no step of a saga's child follows that saga's compensations. */
+/** No step of a saga's child follows that saga's compensations. */
 class SagaChildrenTest {
   private final List<String> calls = new ArrayList<>();
   private final Set<String> keys = new HashSet<>();
@@ -38,27 +38,26 @@ class SagaChildrenTest {
   /** The hotel takes five seconds, the flight fails after one, and a stuck child never ends. */
   private final WorkflowType<String, String> booking =
       WorkflowType.<String, String>of(
-              "booking",
-              1,
-              String.class,
-              String.class,
-              (context, what) ->
-                  switch (what) {
-                    case "flight" -> {
-                      context.sleep(ofSeconds(1));
-                      throw new IllegalStateException("sold out");
-                    }
-                    case "stuck" -> {
-                      context.shielded(() -> context.await(() -> false));
-                      yield what;
-                    }
-                    case "museum" -> {
-                      context.sleep(ofSeconds(20));
-                      yield step(context, "book " + what, 1);
-                    }
-                    default -> step(context, "book " + what, 5);
-                  })
-          .withEdition(3);
+          "booking",
+          1,
+          String.class,
+          String.class,
+          (context, what) ->
+              switch (what) {
+                case "flight" -> {
+                  context.sleep(ofSeconds(1));
+                  throw new IllegalStateException("sold out");
+                }
+                case "stuck" -> {
+                  context.shielded(() -> context.await(() -> false));
+                  yield what;
+                }
+                case "museum" -> {
+                  context.sleep(ofSeconds(20));
+                  yield step(context, "book " + what, 1);
+                }
+                default -> step(context, "book " + what, 5);
+              });
 
   /** How a saga waits for its children, and what ends it. */
   enum Form {
@@ -146,9 +145,8 @@ class SagaChildrenTest {
     };
   }
 
-  private static WorkflowType<String, String> type(int edition, WorkflowCode<String, String> code) {
-    return WorkflowType.of("trip", 1, String.class, String.class, code)
-        .withOldRules(OldRules.ofEdition(edition));
+  private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
+    return WorkflowType.of("trip", 1, String.class, String.class, code);
   }
 
   /** The kinds of warnings of the parent and its children. */
@@ -175,7 +173,7 @@ class SagaChildrenTest {
   @ParameterizedTest
   @EnumSource
   void aChildsStepPrecedesTheCompensation(Form form) {
-    var type = type(3, (context, _) -> trip(context, form));
+    var type = type((context, _) -> trip(context, form));
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       runTrip(cluster, type, form);
 
@@ -193,7 +191,7 @@ class SagaChildrenTest {
   @ParameterizedTest(name = "{0}, seed {1}")
   @MethodSource("plans")
   void underFaultsALaterStepIsReported(Form form, long seed) {
-    var type = type(3, (context, _) -> trip(context, form));
+    var type = type((context, _) -> trip(context, form));
     VirtualCluster.of(3)
         .register(type, booking)
         .faults(FaultPlan.fromSeed(seed).without("client"))
@@ -209,13 +207,13 @@ class SagaChildrenTest {
   }
 
   @Test
-  void editionTwoCompensatesFirstAndWarns() {
-    var type = type(2, (context, _) -> trip(context, Form.ALL));
+  void aStoredEdition2RunCompensatesFirstAndWarns() {
+    var type = type((context, _) -> trip(context, Form.ALL)).withOldRules(OldRules.EDITION_2);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       runTrip(cluster, type, Form.ALL);
 
       assertThat(calls).containsExactly("release", "book hotel");
-      // The child has edition 3, and reports that its step has outlasted the parent.
+      // The child is a new run, and reports that its step has outlasted the parent.
       for (String id : List.of("w", "hotel")) {
         assertThat(cluster.client().warnings(id, cluster.describe(id).summary().run()))
             .extracting(RunWarning::kind)
@@ -227,7 +225,7 @@ class SagaChildrenTest {
   @Test
   void aChildThatCompletesBeforeItsCompensationIsRegisteredIsReported() {
     var type =
-        type(3, (context, _) -> saga(context, () -> step(context, "charge", 0) + inTurn(context)));
+        type((context, _) -> saga(context, () -> step(context, "charge", 0) + inTurn(context)));
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       runTrip(cluster, type, Form.IN_TURN);
 
@@ -244,7 +242,6 @@ class SagaChildrenTest {
   void aChildOfTheSagasOwnCleanupFinishes() {
     var type =
         type(
-            3,
             (context, _) ->
                 saga(
                     context,
@@ -267,7 +264,6 @@ class SagaChildrenTest {
   void aCancelledRunWaitsForTheChildThatItWasNotAwaiting() {
     var type =
         type(
-            3,
             (context, _) ->
                 saga(
                     context, () -> book(context, "hotel").id() + book(context, "museum").result()));
@@ -288,7 +284,6 @@ class SagaChildrenTest {
   void anotherChildKeepsRunning(String started) {
     var type =
         type(
-            3,
             (context, _) -> {
               Callable<String> flight = () -> book(context, "flight").result();
               try {
@@ -318,7 +313,6 @@ class SagaChildrenTest {
   void aStuckChildDelaysTheCompensationByHalfAnHour(boolean timesOut) {
     var type =
         type(
-            3,
             (context, _) ->
                 saga(
                     context,
@@ -348,7 +342,6 @@ class SagaChildrenTest {
     boolean[] abandons = {abandonedAtFirst};
     var type =
         type(
-            3,
             (context, _) -> {
               try {
                 return saga(
@@ -381,7 +374,6 @@ class SagaChildrenTest {
     boolean[] soldOut = {true};
     var type =
         type(
-            3,
             (context, _) ->
                 context.saga(
                     saga -> {
@@ -419,7 +411,6 @@ class SagaChildrenTest {
   void theCleanupOfABranchIsNotReportedAsOvertaken() {
     var type =
         type(
-            3,
             (context, input) -> {
               if (!input.isEmpty()) {
                 return input;

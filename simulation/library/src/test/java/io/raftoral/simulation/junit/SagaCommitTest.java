@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A run's status agrees with its saga when a cancellation or a timeout reaches a handler first. */
 class SagaCommitTest {
   private final List<String> calls = new ArrayList<>();
-  private int format = Format.NEWEST;
+  private OldRules rules = OldRules.NONE;
 
   private void step(WorkflowContext context, String name) {
     context.sideEffect(name, Boolean.class, _ -> calls.add(name)).withTimeout(ofSeconds(9)).call();
@@ -63,19 +63,17 @@ class SagaCommitTest {
   private RunStatus cancelDuringHandler(WorkflowCode<String, String> code, int seed) {
     var type =
         WorkflowType.<String, String>of(
-                "w",
-                1,
-                String.class,
-                String.class,
-                (context, input) -> {
-                  context.onSignal("remind", String.class, _ -> context.sleep(ofHours(1)));
-                  context.sleep(ofSeconds(2));
-                  return code.run(context, input);
-                })
-            .withEdition(3);
-    SimulatedCluster.Builder builder = VirtualCluster.of(1).seed(seed).register(type);
-    ClusterStepper.configure(builder, config -> config.withFormat(format));
-    try (VirtualCluster cluster = builder.open()) {
+            "w",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.onSignal("remind", String.class, _ -> context.sleep(ofHours(1)));
+              context.sleep(ofSeconds(2));
+              return code.run(context, input);
+            });
+    try (VirtualCluster cluster =
+        VirtualCluster.of(1).seed(seed).register(type.withOldRules(rules)).open()) {
       var run = cluster.start(type, "w", "");
       run.signal("remind", "");
       cluster.advance(ofSeconds(5));
@@ -127,7 +125,7 @@ class SagaCommitTest {
   }
 
   @Test
-  void inEdition1ABranchMayCatchTheCancellationAndKeepTheSaga() {
+  void aBranchOfAStoredEdition1RunMayCatchTheCancellationAndKeepTheSaga() {
     WorkflowCode<String, String> code =
         (context, _) ->
             pay(
@@ -155,9 +153,9 @@ class SagaCommitTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"shielded", "no compensation", "after the saga", "no wait", "format 9"})
+  @ValueSource(strings = {"shielded", "no compensation", "after the saga", "no wait"})
   void otherCodeStillCompletes(String variant) {
-    format = variant.equals("format 9") ? Format.NINTH : Format.NEWEST;
+
     List<String> outcomes =
         outcomes(
             (context, _) ->
@@ -168,12 +166,19 @@ class SagaCommitTest {
                       context.saga(_ -> "" + context.await(context::handlersFinished, ofHours(2)));
                   case "after the saga" ->
                       pay(context, _ -> {}) + context.await(context::handlersFinished, ofHours(2));
-                  case "no wait" ->
+                  default ->
                       pay(context, _ -> context.shielded(() -> context.sleep(ofSeconds(10))));
-                  default -> pay(context, SagaCommitTest::awaitHandlers);
                 });
 
     assertThat(outcomes).containsAnyOf("COMPLETED [charge]", "COMPLETED []");
+  }
+
+  @Test
+  void aStoredRunOfFormat9StillCompletes() {
+    rules = OldRules.NONE.inFormat(Format.NINTH);
+
+    assertThat(outcomes((context, _) -> pay(context, SagaCommitTest::awaitHandlers)))
+        .contains("COMPLETED [charge]");
   }
 
   @ParameterizedTest
@@ -181,26 +186,25 @@ class SagaCommitTest {
   void aHandlersCompensationAtTheDeadlineKeepsTheResult(boolean hasReturned) {
     var type =
         WorkflowType.<String, String>of(
-                "w",
-                1,
-                String.class,
-                String.class,
-                (context, _) -> {
-                  context.onSignal(
-                      "hold",
-                      String.class,
-                      _ ->
-                          context.saga(
-                              saga -> {
-                                saga.compensateWith(() -> step(context, "release"));
-                                context.sleep(ofHours(1));
-                                return 0;
-                              }));
-                  return pay(
-                      context,
-                      _ -> context.shielded(() -> context.sleep(ofSeconds(hasReturned ? 5 : 90))));
-                })
-            .withEdition(3);
+            "w",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> {
+              context.onSignal(
+                  "hold",
+                  String.class,
+                  _ ->
+                      context.saga(
+                          saga -> {
+                            saga.compensateWith(() -> step(context, "release"));
+                            context.sleep(ofHours(1));
+                            return 0;
+                          }));
+              return pay(
+                  context,
+                  _ -> context.shielded(() -> context.sleep(ofSeconds(hasReturned ? 5 : 90))));
+            });
     try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
       cluster.client().start("w", "w", "\"\"", StartOptions.DEFAULT.withTimeout(ofMinutes(1)));
       cluster.client().signal("w", "hold", "s", "\"\"");
@@ -215,23 +219,20 @@ class SagaCommitTest {
   void terminationCancelsAChildThatShieldedCodeStarted() {
     var child =
         WorkflowType.<String, String>of(
-                "child",
-                1,
-                String.class,
-                String.class,
-                (context, _) -> pay(context, _ -> context.sleep(ofHours(1))))
-            .withEdition(3);
+            "child",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> pay(context, _ -> context.sleep(ofHours(1))));
     var parent =
         WorkflowType.<String, String>of(
-                "parent",
-                1,
-                String.class,
-                String.class,
-                (context, _) ->
-                    context.startChild(child, "ordinary", "").id()
-                        + context.shielded(
-                            () -> context.startChild(child, "shielded", "").result()))
-            .withEdition(3);
+            "parent",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context.startChild(child, "ordinary", "").id()
+                    + context.shielded(() -> context.startChild(child, "shielded", "").result()));
     try (VirtualCluster cluster = VirtualCluster.of(1).register(parent, child).open()) {
       cluster.start(parent, "p", "");
       cluster.advance(ofSeconds(5));

@@ -10,7 +10,6 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -20,12 +19,7 @@ class ScheduleWarningsTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final WorkflowType<String, String> STUCK =
       WorkflowType.of(
-              "stuck",
-              1,
-              String.class,
-              String.class,
-              (run, _) -> run.receive("never", String.class))
-          .withOldRules(OldRules.EDITION_2);
+          "stuck", 1, String.class, String.class, (run, _) -> run.receive("never", String.class));
 
   @Test
   void onlyTheScheduleWithoutARunTimeoutIsHeldUp() {

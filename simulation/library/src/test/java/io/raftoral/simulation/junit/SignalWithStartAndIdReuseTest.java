@@ -156,4 +156,28 @@ class SignalWithStartAndIdReuseTest {
             refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.ID_IN_USE));
     assertThat(start(add(2)).result()).isEqualTo(3);
   }
+
+  @Test
+  void aHandleOutlivesTheDeletionOfTheRunThatItStarted() {
+    var loop =
+        WorkflowType.<String, String>of(
+            "loop",
+            1,
+            String.class,
+            String.class,
+            (context, before) -> {
+              String all = before + context.<String>receive("add", String.class);
+              return all.length() < 3 ? context.<String>continueAsNew(all) : all;
+            });
+    try (VirtualCluster own = VirtualCluster.of(1).register(loop).open()) {
+      var run = own.client().start(loop, "w", "", StartOptions.DEFAULT.withSignal("add", "a"));
+      run.signal("add", "b");
+      own.advance(Duration.ofHours(1));
+      assertThat(own.client().delete("w", run.startedRun())).isTrue();
+      own.client().restart("w", 0);
+      run.signal("add", "c");
+
+      assertThat(run.result()).isEqualTo("abc");
+    }
+  }
 }

@@ -69,7 +69,11 @@ class SimulatedAsyncClientTest {
           1,
           String.class,
           String.class,
-          (context, id) -> context.sideEffect("pay", String.class, _ -> pay(id)).call());
+          (context, id) ->
+              context
+                  .sideEffect("pay", String.class, _ -> pay(id))
+                  .withTimeout(Duration.ofHours(1))
+                  .call());
 
   private final WorkflowType<String, String> payInCode =
       WorkflowType.of("pay-in-code", 1, String.class, String.class, (_, id) -> pay(id));

@@ -37,7 +37,7 @@ class SimulatedCallTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Purchase {
     private final FakeBank bank;
 
@@ -53,13 +53,13 @@ class SimulatedCallTest {
           });
     }
 
-    @SideEffect(timeout = "10s", retry = @Retry(attempts = 2))
+    @SideEffect(timeout = "10s", finishOnCancel = false, retry = @Retry(attempts = 2))
     int charge() {
       bank.onCharge.accept(Workflow.operationKey());
       return Workflow.attempt();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void refund() {
       bank.charges.clear();
     }
@@ -217,14 +217,14 @@ class SimulatedCallTest {
   }
 
   @Test
-  void aResultWithATimeoutReturnsWhenTheRunEnds() {
+  void aResultWithATimeoutAlsoWaitsForLateCharges() {
     bank.onCharge =
         key -> SimulatedCall.taking(Duration.ofHours(5)).run(() -> bank.charges.put(key, 1));
     Instant start = cluster.now();
     var run = cluster.client().start(Purchase::run, "p", false);
     assertThatThrownBy(() -> run.result(Duration.ofDays(1)))
         .hasMessageContaining("TimeoutException");
-    assertThat(cluster.now()).isBefore(start.plusSeconds(60));
-    assertThat(bank.charges).isEmpty();
+    assertThat(cluster.now()).isAfter(start.plus(Duration.ofHours(5)));
+    assertThat(bank.charges).hasSize(1);
   }
 }

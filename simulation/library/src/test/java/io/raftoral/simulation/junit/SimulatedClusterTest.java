@@ -57,6 +57,7 @@ class SimulatedClusterTest {
                         charges.add(effect.idempotencyKey());
                         return null;
                       })
+                  .withTimeout(Duration.ofHours(1))
                   .call();
               paid.set(paid.get() + amount);
               context.sleep(Duration.ofHours(1));
@@ -73,6 +74,7 @@ class SimulatedClusterTest {
           (context, text) ->
               context
                   .<String>sideEffect("post", String.class, effect -> "posted " + text)
+                  .withTimeout(Duration.ofHours(1))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call());
 
@@ -86,6 +88,7 @@ class SimulatedClusterTest {
             try {
               context
                   .<String>sideEffect("post", String.class, effect -> "posted " + text)
+                  .withTimeout(Duration.ofHours(1))
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call();
             } catch (OutcomeUnknownException unknown) {
@@ -121,6 +124,7 @@ class SimulatedClusterTest {
                         }
                         return "at attempt " + effect.attempt();
                       })
+                  .withTimeout(Duration.ofHours(1))
                   .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(20)))
                   .call());
 
@@ -148,6 +152,7 @@ class SimulatedClusterTest {
               }
               return null;
             })
+        .withTimeout(Duration.ofHours(1))
         .withRetry(RetryPolicy.exponential(4, Duration.ofSeconds(10)))
         .call();
   }

@@ -29,11 +29,17 @@ class SimulatedOwnersTest {
           String.class,
           (context, customer) -> {
             String first =
-                context.sideEffect("charge", String.class, effect -> charge(effect.node())).call();
+                context
+                    .sideEffect("charge", String.class, effect -> charge(effect.node()))
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
             context.sleep(MONTH);
             return first
                 + " "
-                + context.sideEffect("renew", String.class, effect -> charge(effect.node())).call();
+                + context
+                    .sideEffect("renew", String.class, effect -> charge(effect.node()))
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
           });
 
   private final WorkflowType<String, String> render =
@@ -120,7 +126,10 @@ class SimulatedOwnersTest {
             String.class,
             (context, item) -> {
               context.replicated("item", String.class, "").set(item);
-              return context.sideEffect("ship", String.class, effect -> item + " shipped").call();
+              return context
+                  .sideEffect("ship", String.class, effect -> item + " shipped")
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
             });
     try (SimulatedCluster orderCluster =
         SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(order).build().open()) {
@@ -139,7 +148,10 @@ class SimulatedOwnersTest {
             String.class,
             (context, who) -> {
               for (int i = 0; i < 3; i++) {
-                context.sideEffect("page", Boolean.class, effect -> pages.add(who)).call();
+                context
+                    .sideEffect("page", Boolean.class, effect -> pages.add(who))
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
                 context.sleep(Duration.ofHours(4));
               }
               return who;

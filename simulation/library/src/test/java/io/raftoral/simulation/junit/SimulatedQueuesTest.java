@@ -45,11 +45,17 @@ class SimulatedQueuesTest {
           (context, customer) -> {
             context
                 .sideEffect("begin", Boolean.class, effect -> begin(customer, effect.workflowId()))
+                .withTimeout(Duration.ofHours(1))
                 .call();
-            context.sideEffect("charge", Boolean.class, effect -> true).withLimit("bank").call();
+            context
+                .sideEffect("charge", Boolean.class, effect -> true)
+                .withTimeout(Duration.ofHours(1))
+                .withLimit("bank")
+                .call();
             context.sleep(Duration.ofSeconds(1));
             return context
                 .sideEffect("end", String.class, effect -> end(effect.workflowId()))
+                .withTimeout(Duration.ofHours(1))
                 .call();
           });
 
@@ -102,6 +108,8 @@ class SimulatedQueuesTest {
       ordersByCustomer.forEach(
           (customer, ids) ->
               assertThat(ids).as(customer).containsExactlyElementsOf(expected.get(customer)));
+      // A permit of a crashed node is released only after its timeout.
+      cluster.advance(Duration.ofMinutes(1));
       assertThat(cluster.client().queues().list())
           .allSatisfy(queue -> assertThat(queue.waiting() + queue.running()).isZero());
     }

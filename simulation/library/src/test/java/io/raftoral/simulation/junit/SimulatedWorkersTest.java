@@ -397,7 +397,10 @@ class SimulatedWorkersTest {
                 if (kind.equals("task")) {
                   context.task(RENDER, kind).call();
                 } else {
-                  context.sideEffect("local", String.class, effect -> recordStep()).call();
+                  context
+                      .sideEffect("local", String.class, effect -> recordStep())
+                      .withTimeout(Duration.ofHours(1))
+                      .call();
                 }
               }
               return kind;
@@ -431,7 +434,10 @@ class SimulatedWorkersTest {
     var type =
         open(
             (context, input) ->
-                context.sideEffect("render", String.class, effect -> "local").call()
+                context
+                        .sideEffect("render", String.class, effect -> "local")
+                        .withTimeout(Duration.ofHours(1))
+                        .call()
                     + context.receive("go", String.class));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     cluster.advance(Duration.ofSeconds(1));

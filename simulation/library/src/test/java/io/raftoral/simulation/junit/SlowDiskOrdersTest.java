@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,17 +14,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SlowDiskOrdersTest {
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
-              "order",
-              1,
-              String.class,
-              String.class,
-              (context, item) -> {
-                for (int step = 0; step < 5; step++) {
-                  context.sideEffect("step", String.class, _ -> item).call();
-                }
-                return item;
-              })
-          .withOldRules(OldRules.EDITION_2);
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, item) -> {
+            for (int step = 0; step < 5; step++) {
+              context
+                  .sideEffect("step", String.class, _ -> item)
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
+            }
+            return item;
+          });
 
   private int orders;
 

@@ -6,10 +6,12 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,7 +22,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests when the handler runs for a signal that is sent with the start request: after the workflow
- * has initialized its state, and before its first side effect.
+ * has initialized its state, and before its first side effect ends. A new run handles it at its
+ * first step or wait. A stored edition 1 run handles it as soon as the initialization has ended.
  */
 class StartMessageTest {
   private static final WorkflowType<String, String> PLAIN =
@@ -54,17 +57,18 @@ class StartMessageTest {
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(Batch.class, calls)
+          .register(WorkflowType.of(Batch.class, calls).withOldRules(OldRules.EDITION_1))
           .register(Counter.class)
-          .register(Delivery.class, calls)
+          .register(WorkflowType.of(Delivery.class, calls).withOldRules(OldRules.EDITION_1))
           .register(Total.class)
-          .register(Relay.class)
-          .register(PLAIN)
-          .register(PLAIN_INITIALIZED)
+          .register(WorkflowType.of(Relay.class).withOldRules(OldRules.EDITION_1))
+          .register(PLAIN.withOldRules(OldRules.EDITION_1))
+          .register(PLAIN_INITIALIZED.withOldRules(OldRules.EDITION_1))
           .reset(calls::clear)
           .build();
 
   @DistributedWorkflow
+  @AllowNondeterminism(reason = "its stored runs handle the signal before they read")
   static class Batch {
     private final Map<String, String> calls;
     private final List<String> items = new ArrayList<>();
@@ -86,7 +90,7 @@ class StartMessageTest {
       items.add(item);
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void call(String what) {
       calls.put(Workflow.operationKey(), what);
     }
@@ -107,11 +111,12 @@ class StartMessageTest {
       count += more;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void audit() {}
   }
 
   @DistributedWorkflow
+  @AllowNondeterminism(reason = "its stored runs handle the signal before they read")
   static class Delivery {
     private final Map<String, String> calls;
     private final List<String> items = new ArrayList<>();
@@ -137,7 +142,7 @@ class StartMessageTest {
       count++;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void ship(String item) {
       calls.put(Workflow.operationKey(), item);
     }
@@ -160,12 +165,13 @@ class StartMessageTest {
       total *= factor;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     void audit() {}
   }
 
   /** Its first run sends itself a signal and ends without waiting. */
   @DistributedWorkflow
+  @AllowNondeterminism(reason = "its stored runs handle the signal before they read")
   static class Relay {
     @Replicated private int count;
 
@@ -185,7 +191,7 @@ class StartMessageTest {
   }
 
   @Test
-  void handlerRunsBetweenInitializationAndFirstStepWithACrashAtEveryStep() {
+  void aStoredEdition1RunHandlesTheSignalBeforeItsFirstStepWithACrashAtEveryStep() {
     cluster
         .everyStepOf(Delivery::run, "w", "acme")
         .withOptions(StartOptions.DEFAULT.withSignal("add", "a"))
@@ -201,25 +207,25 @@ class StartMessageTest {
   }
 
   @Test
-  void continuationSeesTheSignalThatItsPredecessorLeft() {
+  void aStoredEdition1ContinuationSeesTheSignalThatItsPredecessorLeft() {
     assertThat(cluster.client().start(Relay::run, "w", 0).result()).isEqualTo(105);
   }
 
   @Test
-  void plainCodeSeesTheSignalAfterRegisteringItsHandlers() {
+  void aStoredEdition1RunOfPlainCodeSeesTheSignalAfterRegisteringItsHandlers() {
     var options = StartOptions.DEFAULT.withSignal("add", "b");
     assertThat(cluster.client().start(PLAIN, "w", "a", options).result()).isEqualTo("ab");
   }
 
   @Test
-  void plainCodeDoesNotOverwriteTheSignalAfterRegisteringItsHandlers() {
+  void aStoredEdition1RunOfPlainCodeDoesNotOverwriteTheSignal() {
     var options = StartOptions.DEFAULT.withSignal("add", 5);
     assertThat(cluster.client().start(PLAIN_INITIALIZED, "w", 100, options).result())
         .isEqualTo(105);
   }
 
   @Test
-  void firstStepSeesTheSignalWithACrashAtEveryStep() {
+  void theFirstStepOfAStoredEdition1RunSeesTheSignalWithACrashAtEveryStep() {
     cluster
         .everyStepOf(Batch::run, "w")
         .withOptions(StartOptions.DEFAULT.withSignal("add", "a"))

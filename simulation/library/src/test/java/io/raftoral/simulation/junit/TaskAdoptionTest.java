@@ -19,7 +19,6 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.worker.WorkerBuilder;
 import java.time.Duration;
@@ -232,9 +231,7 @@ class TaskAdoptionTest {
   @ParameterizedTest
   @ValueSource(ints = {200, 300, 400, 500, 700, 1_000, 3_000})
   void aTaskIsAdoptedIfAnOutageDelaysItsRecord(int outageMs) {
-    type =
-        WorkflowType.of("report", 1, String.class, String.class, this::renderAndCleanUp)
-            .withOldRules(OldRules.EDITION_2);
+    type = WorkflowType.of("report", 1, String.class, String.class, this::renderAndCleanUp);
     cluster = VirtualCluster.of(2).register(type).open();
     startWorker(15_000);
     var cancelled = start("cancelled");
@@ -268,6 +265,7 @@ class TaskAdoptionTest {
               () ->
                   context
                       .sideEffect("cleanup", Boolean.class, _ -> events.add("cleanup " + input))
+                      .withTimeout(Duration.ofHours(1))
                       .call());
     }
   }
@@ -355,7 +353,9 @@ class TaskAdoptionTest {
     open(
         (context, input) ->
             (input.equals("local")
-                    ? context.sideEffect("render", String.class, _ -> work(input, 900))
+                    ? context
+                        .sideEffect("render", String.class, _ -> work(input, 900))
+                        .withTimeout(Duration.ofHours(1))
                     : context.task(RENDER, input))
                 .call());
     cluster
@@ -428,7 +428,7 @@ class TaskAdoptionTest {
     WorkflowCode<String, String> code =
         (context, input) ->
             atMostOnceTask(context, input).withTimeout(Duration.ofMinutes(1)).call();
-    type = WorkflowType.of("report", 1, String.class, String.class, code).withEdition(3);
+    type = WorkflowType.of("report", 1, String.class, String.class, code);
     cluster = builder.register(type).open();
     startWorker(5_000, 1);
     var busy = start("busy");
@@ -506,10 +506,13 @@ class TaskAdoptionTest {
                       () ->
                           context
                               .sideEffect("undo", Boolean.class, _ -> events.add("undo"))
+                              .withTimeout(Duration.ofHours(1))
                               .call());
                   Effect<String> step =
                       input.equals("local")
-                          ? context.sideEffect("render", String.class, _ -> work(input, 60_000))
+                          ? context
+                              .sideEffect("render", String.class, _ -> work(input, 60_000))
+                              .withTimeout(Duration.ofHours(1))
                           : context.task(RENDER, input);
                   return options.apply(step).call();
                 }));

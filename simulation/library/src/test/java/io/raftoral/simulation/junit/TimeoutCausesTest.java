@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** An error is the cause of a total timeout only if no attempt can have run after it. */
 class TimeoutCausesTest {
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Payment {
     public String run(String attempts) throws ConnectException {
       try {

@@ -31,9 +31,15 @@ class TracesTest {
           String.class,
           String.class,
           (context, none) -> {
-            context.sideEffect("charge", String.class, effect -> "receipt").call();
+            context
+                .sideEffect("charge", String.class, effect -> "receipt")
+                .withTimeout(Duration.ofHours(1))
+                .call();
             context.receive("paid", String.class);
-            return context.sideEffect("ship", String.class, effect -> "label").call();
+            return context
+                .sideEffect("ship", String.class, effect -> "label")
+                .withTimeout(Duration.ofHours(1))
+                .call();
           });
 
   /**

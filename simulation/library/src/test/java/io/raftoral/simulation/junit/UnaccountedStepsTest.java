@@ -10,14 +10,13 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Edition 3 warns about a step that may have taken effect although the code acts as if not. */
+/** A run warns about a step that may have taken effect although the code acts as if not. */
 class UnaccountedStepsTest {
   private final List<String> calls = new ArrayList<>();
 
@@ -39,11 +38,8 @@ class UnaccountedStepsTest {
   }
 
   /** Runs the code to its end, and returns the messages of its warnings. */
-  private static List<String> warnings(
-      int edition, int cancelAfterSeconds, WorkflowCode<String, String> code) {
-    var type =
-        WorkflowType.of("w", 1, String.class, String.class, code)
-            .withOldRules(OldRules.ofEdition(edition));
+  private static List<String> warnings(int cancelAfterSeconds, WorkflowCode<String, String> code) {
+    var type = WorkflowType.of("w", 1, String.class, String.class, code);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "w", "");
       if (cancelAfterSeconds > 0) {
@@ -59,14 +55,8 @@ class UnaccountedStepsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "3, lost, lost, true",
-    "3, lost, 503, true",
-    "3, 503, 503, true",
-    "3, lost, declined, true",
-    "2, lost, lost, false"
-  })
-  void aFallbackAfterALostReplyIsReported(int edition, String first, String last, boolean warns) {
+  @CsvSource({"lost, lost", "lost, 503", "503, 503", "lost, declined"})
+  void aFallbackAfterALostReplyIsReported(String first, String last) {
     Runnable failure =
         () -> {
           switch (calls.size() == 1 ? first : last) {
@@ -77,7 +67,6 @@ class UnaccountedStepsTest {
         };
     List<String> warnings =
         warnings(
-            edition,
             0,
             (context, _) -> {
               try {
@@ -91,7 +80,7 @@ class UnaccountedStepsTest {
             });
 
     assertThat(calls).containsExactly("primary", "primary", "secondary");
-    assertThat(warnings).hasSize(warns ? 1 : 0).allMatch(each -> each.contains("step primary"));
+    assertThat(warnings).singleElement().asString().contains("step primary");
   }
 
   @ParameterizedTest
@@ -99,7 +88,6 @@ class UnaccountedStepsTest {
   void aStepThatSucceedsAfterLosingARaceIsReportedUnlessItIsUndone(String form, boolean warns) {
     List<String> warnings =
         warnings(
-            3,
             0,
             (context, _) -> {
               Callable<String> book = step(context, "book")::call;
@@ -134,7 +122,6 @@ class UnaccountedStepsTest {
       boolean undoesCredit, boolean warns) {
     List<String> warnings =
         warnings(
-            3,
             3,
             (context, _) ->
                 context.saga(

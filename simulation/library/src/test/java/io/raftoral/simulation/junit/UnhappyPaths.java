@@ -13,8 +13,8 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -36,11 +36,17 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Workflows that catch a refusal or failure, store all that they can observe of it, and stay open.
- * A run's ID is "TYPE PATH SUBJECT". They use only the API of release 0.6.0.
+ * A run's ID is "TYPE PATH SUBJECT". They use only the API that release 0.6.0 and this build have
+ * in common.
+ *
+ * @param onRelease whether the program runs on a release's jars, which let a type select its
+ *     edition
  */
 @AllowNondeterminism(reason = "the programs make mistakes on purpose")
-record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object, String> {
+record UnhappyPaths(Map<String, Sample> samples, boolean onRelease)
+    implements WorkflowCode<Object, String> {
   static final String SINK = "sink";
+  private static final Duration STEP_TIMEOUT = Duration.ofHours(1);
 
   /** The ways in which code hands a value to the engine. */
   private enum Use {
@@ -76,7 +82,7 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
   }
 
   /** Receives its side effects' exceptions as rebuilt instances. */
-  @DistributedWorkflow(name = "thrown", edition = 2)
+  @DistributedWorkflow(name = "thrown")
   @AllowNondeterminism(reason = "it catches everything on purpose")
   public static class Thrown {
     @Replicated private String observed = "";
@@ -94,12 +100,12 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
       return Workflow.receive("never", String.class) + observed;
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 1))
     String repeatable(int index) throws Exception {
       throw exceptions().get(index);
     }
 
-    @SideEffect(delivery = Delivery.AT_MOST_ONCE)
+    @SideEffect(timeout = "1h", delivery = Delivery.AT_MOST_ONCE)
     String once(int index) throws Exception {
       throw exceptions().get(index);
     }
@@ -120,22 +126,29 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
         new UnhappyValues.Declined("no funds"));
   }
 
-  List<WorkflowType<?, ?>> types() {
-    return List.of(
-        sink(TypeRef.of(Object.class)),
-        WorkflowType.of(Thrown.class),
-        WorkflowType.of("edition1", 1, Object.class, String.class, this)
-            .withOldRules(OldRules.EDITION_1),
-        WorkflowType.of("edition2", 1, Object.class, String.class, this)
-            .withOldRules(OldRules.EDITION_2));
+  List<WorkflowType<?, ?>> types(int newestEdition) {
+    List<WorkflowType<?, ?>> types = new ArrayList<>();
+    types.add(sink(TypeRef.of(Object.class)));
+    types.add(inEdition(2, WorkflowType.of(Thrown.class)));
+    for (int edition = 1; edition <= newestEdition; edition++) {
+      types.add(
+          inEdition(
+              edition, WorkflowType.of("edition" + edition, 1, Object.class, String.class, this)));
+    }
+    return types;
   }
 
-  List<String> ids() {
+  private <I, O> WorkflowType<I, O> inEdition(int edition, WorkflowType<I, O> type) {
+    return onRelease ? type.withEdition(edition) : type;
+  }
+
+  List<String> ids(int newestEdition) {
     List<String> ids = new ArrayList<>();
-    for (String type : List.of("edition1", "edition2")) {
+    for (int edition = 1; edition <= newestEdition; edition++) {
+      String type = "edition" + edition;
       for (Use use : Use.values()) {
-        // Edition 2 blocks on an effect's unusable result, which code cannot catch.
-        if (use != Use.EFFECT_RESULT || type.equals("edition1")) {
+        // Later editions block on an effect's unusable result, which code cannot catch.
+        if (use != Use.EFFECT_RESULT || edition == 1) {
           samples.keySet().forEach(name -> ids.add(type + " " + use + " " + name));
         }
       }
@@ -170,7 +183,7 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
     return context.receive("never", String.class);
   }
 
-  private static void use(WorkflowContext context, Use use, Sample sample) {
+  private void use(WorkflowContext context, Use use, Sample sample) {
     TypeRef<Object> type = sample.type();
     Object value = sample.value();
     switch (use) {
@@ -192,16 +205,21 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
       case SIGNAL -> context.signal(SINK, "value", type, value);
       case CONTINUE -> context.continueAsNew(value);
       case COMPUTE -> context.compute("value", type, () -> value);
-      case EFFECT_RESULT -> context.sideEffect("value", type, _ -> value).call();
+      case EFFECT_RESULT ->
+          context.sideEffect("value", type, _ -> value).withTimeout(STEP_TIMEOUT).call();
       case BRANCH_RESULT -> context.all(List.<Callable<Object>>of(() -> value));
     }
   }
 
-  private static void provoke(WorkflowContext context, Mishap mishap) {
+  private void provoke(WorkflowContext context, Mishap mishap) {
     var sink = sink(TypeRef.of(Object.class));
     String child = "child of " + context.workflowId();
     Duration timeout = Duration.ofSeconds(5);
-    var failing = context.sideEffect("call", String.class, _ -> fail());
+    var failing =
+        context
+            .sideEffect("call", String.class, _ -> fail())
+            .withTimeout(STEP_TIMEOUT)
+            .withRetry(RetryPolicy.NONE);
     switch (mishap) {
       case EMPTY_NAME -> context.receive("", String.class);
       case BROKEN_NAME -> context.receive("\ud800", String.class);
@@ -234,6 +252,7 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
                   _ -> {
                     throw new TimeoutException();
                   })
+              .withTimeout(STEP_TIMEOUT)
               .withDelivery(Delivery.AT_MOST_ONCE)
               .call();
       case ALL_BRANCHES_FAIL ->
@@ -254,9 +273,9 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
     throw new IllegalStateException("HTTP 503", new ConnectException("refused"));
   }
 
-  private static WorkflowType<Object, String> sink(TypeRef<Object> inputType) {
-    return WorkflowType.of(SINK, 1, inputType, TypeRef.<String>of(String.class), new Sink())
-        .withOldRules(OldRules.EDITION_2);
+  private WorkflowType<Object, String> sink(TypeRef<Object> inputType) {
+    return inEdition(
+        2, WorkflowType.of(SINK, 1, inputType, TypeRef.<String>of(String.class), new Sink()));
   }
 
   private record Sink() implements WorkflowCode<Object, String> {

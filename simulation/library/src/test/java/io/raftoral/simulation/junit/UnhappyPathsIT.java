@@ -29,18 +29,28 @@ class UnhappyPathsIT {
 
   /** During an upgrade, a release also writes the format of its predecessor. */
   @ParameterizedTest
-  @CsvSource({"0.6.0, 6", "0.7.0, 6", "0.7.0, 7", "0.8.0, 7", "0.8.0, 8", "0.9.0, 8", "0.9.0, 9"})
+  @CsvSource({
+    "0.6.0, 6",
+    "0.7.0, 6",
+    "0.7.0, 7",
+    "0.8.0, 7",
+    "0.8.0, 8",
+    "0.9.0, 8",
+    "0.9.0, 9",
+    "0.10.0, 9",
+    "0.10.0, 10"
+  })
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void caughtFailuresReplayAsTheyRan(String release, String format, @TempDir Path directory)
       throws Exception {
     var _ = ClassShape.compileRandom(directory);
     new ReleasedJars(release).run(Recorder.class, format, directory);
 
-    assertThat(replay(directory)).isEmpty();
+    assertThat(replay(directory, Integer.parseInt(format), false)).isEmpty();
 
     if (release.equals("0.6.0")) {
       // The control: 0.7.0 accepted the first value, and reworded the refusal of the second.
-      new ReleasedJars("0.7.0").run(ReleasedReplay.class, "", directory);
+      new ReleasedJars("0.7.0").run(ReleasedReplay.class, format, directory);
       List<String> failures = Files.readAllLines(directory.resolve(FAILURES));
       System.out.println("0.7.0 cannot replay " + failures.size() + " runs of 0.6.0");
       assertThat(failures)
@@ -49,13 +59,19 @@ class UnhappyPathsIT {
     }
   }
 
-  private static List<String> replay(Path directory) throws Exception {
-    UnhappyPaths paths = new UnhappyPaths(UnhappyValues.load(directory));
+  private static int newestEdition(int format) {
+    return format >= Format.NINTH ? 3 : 2;
+  }
+
+  private static List<String> replay(Path directory, int format, boolean onRelease)
+      throws Exception {
+    UnhappyPaths paths = new UnhappyPaths(UnhappyValues.load(directory), onRelease);
     Replayer replayer = Replayer.ofBackup(directory.resolve(BACKUP));
-    paths.types().forEach(replayer::register);
+    paths.types(newestEdition(format)).forEach(replayer::register);
     ReplayReport report = replayer.replay();
     System.out.println(report.replayedRuns() + " runs replayed");
-    assertThat(report.replayedRuns() + report.failedRuns()).isGreaterThan(paths.ids().size());
+    assertThat(report.replayedRuns() + report.failedRuns())
+        .isGreaterThan(paths.ids(newestEdition(format)).size());
     return report.failures().stream()
         .map(each -> each.workflowId() + ": " + each.problem().message().replace('\n', ' '))
         .toList();
@@ -66,10 +82,11 @@ class UnhappyPathsIT {
 
     public static void main(String[] args) throws Exception {
       Path directory = Path.of(args[1]);
-      UnhappyPaths paths = new UnhappyPaths(UnhappyValues.load(directory));
-      SimulatedCluster.Builder builder =
-          SimulatedCluster.of(1).register(paths.types().toArray(WorkflowType<?, ?>[]::new));
       int format = Integer.parseInt(args[0]);
+      UnhappyPaths paths = new UnhappyPaths(UnhappyValues.load(directory), true);
+      SimulatedCluster.Builder builder =
+          SimulatedCluster.of(1)
+              .register(paths.types(newestEdition(format)).toArray(WorkflowType<?, ?>[]::new));
       if (format < newestFormat()) {
         ClusterStepper.configure(builder, config -> config.withFormat(format));
       }
@@ -78,7 +95,7 @@ class UnhappyPathsIT {
             cluster
                 .client()
                 .start(UnhappyPaths.SINK, UnhappyPaths.SINK, "\"\"", StartOptions.DEFAULT);
-        for (String id : paths.ids()) {
+        for (String id : paths.ids(newestEdition(format))) {
           var _ = cluster.client().start(id.split(" ", 2)[0], id, "\"\"", StartOptions.DEFAULT);
           if (UnhappyPaths.needsUpdate(id)) {
             update(cluster, id);
@@ -86,7 +103,7 @@ class UnhappyPathsIT {
         }
         cluster.advance(Duration.ofMinutes(1));
         assertThat(cluster.engine(1).views().format()).isEqualTo(format);
-        assertThat(paths.ids().stream().map(cluster::describe))
+        assertThat(paths.ids(newestEdition(format)).stream().map(cluster::describe))
             .noneMatch(run -> run.summary().status().ended());
         new ClusterStepper(cluster).backUp(directory.resolve(BACKUP));
       }
@@ -111,7 +128,7 @@ class UnhappyPathsIT {
 
     public static void main(String[] args) throws Exception {
       Path directory = Path.of(args[1]);
-      Files.write(directory.resolve(FAILURES), replay(directory));
+      Files.write(directory.resolve(FAILURES), replay(directory, Integer.parseInt(args[0]), true));
     }
   }
 }

@@ -15,7 +15,6 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.wire.Format;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -94,23 +93,6 @@ class UnrecordedAttemptTest {
         assertThat(beforehand).isEmpty();
         assertThat(warnings).isEmpty();
       }
-    }
-  }
-
-  @Test
-  void aClusterThatMayHaveOlderMembersStoresNoUnrecordedAttempt() {
-    var builder = VirtualCluster.of(3).register(PAYMENT).queue("bank", QueueLimits.atMost(1));
-    ClusterStepper.configure(builder, config -> config.withFormat(Format.NINTH));
-    try (VirtualCluster cluster = builder.open()) {
-      cluster.start(PAYMENT, "p", "permit");
-      cluster.advance(ofSeconds(1));
-      cluster.client().queues().pause("bank");
-      cluster.killOwner("p");
-      cluster.advance(ofHours(1));
-
-      assertThat(cluster.describe("p").activities())
-          .extracting(RunActivity::kind)
-          .containsExactly("queue");
     }
   }
 

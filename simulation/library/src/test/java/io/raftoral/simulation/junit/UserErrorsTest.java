@@ -41,6 +41,7 @@ class UserErrorsTest {
         (context, text) ->
             context
                 .<String>sideEffect("call", String.class, call -> String.valueOf(effect.get()))
+                .withTimeout(Duration.ofHours(1))
                 .call());
   }
 
@@ -116,7 +117,7 @@ class UserErrorsTest {
       return pay(account + RUNS.incrementAndGet());
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     String pay(String what) {
       return "paid";
     }
@@ -147,9 +148,15 @@ class UserErrorsTest {
             String.class,
             String.class,
             (context, text) -> {
-              context.sideEffect("first", Integer.class, call -> effects.incrementAndGet()).call();
+              context
+                  .sideEffect("first", Integer.class, call -> effects.incrementAndGet())
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
               context.sleep(Duration.ofMillis(5));
-              context.sideEffect("second", Integer.class, call -> effects.incrementAndGet()).call();
+              context
+                  .sideEffect("second", Integer.class, call -> effects.incrementAndGet())
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
               return "";
             });
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(reminding).build().open()) {

@@ -81,7 +81,11 @@ class ValuesTest {
             Room.class,
             (context, room) -> {
               var variable = context.replicated("room", Room.class, Room.SINGLE);
-              variable.set(context.sideEffect("book", Room.class, call -> room).call());
+              variable.set(
+                  context
+                      .sideEffect("book", Room.class, call -> room)
+                      .withTimeout(Duration.ofHours(1))
+                      .call());
               return room == Room.SINGLE ? context.continueAsNew(Room.DOUBLE) : variable.get();
             });
     try (SimulatedCluster cluster = cluster(type)) {
@@ -100,7 +104,11 @@ class ValuesTest {
             items,
             new TypeRef<String>() {},
             (context, input) -> {
-              List<Item> found = context.sideEffect("find", items, call -> input).call();
+              List<Item> found =
+                  context
+                      .sideEffect("find", items, call -> input)
+                      .withTimeout(Duration.ofHours(1))
+                      .call();
               var variable = context.replicated("found", items, List.of());
               variable.set(found);
               context.sleep(Duration.ofSeconds(1));
@@ -125,6 +133,7 @@ class ValuesTest {
                   context
                       .sideEffect(
                           "f", Map.class, call -> Map.of("a", new BigDecimal("0.10"), "b", 0.1))
+                      .withTimeout(Duration.ofHours(1))
                       .call();
               return date.equals(start)
                   && found.equals(Map.of("a", new BigDecimal("0.10"), "b", 0.1));
@@ -153,6 +162,8 @@ class ValuesTest {
                           throw new IllegalStateException(
                               "x".repeat(3_999) + "\ud83d\ude00".repeat(10));
                         })
+                    .withTimeout(Duration.ofHours(1))
+                    .withRetry(RetryPolicy.NONE)
                     .call();
               } catch (RuntimeException failed) {
                 error.set(String.valueOf(failed.getMessage()));
@@ -182,6 +193,7 @@ class ValuesTest {
                                 "count",
                                 Integer.class,
                                 call -> EXECUTION_COUNTS.merge(call.workflowId(), 1, Integer::sum))
+                            .withTimeout(Duration.ofHours(1))
                             .call()
                         < 2
                     ? context.continueAsNew(null)
@@ -305,6 +317,7 @@ class ValuesTest {
                             Map.of(
                                 new Place(1, 2),
                                 "ran " + EXECUTION_COUNTS.merge("find", 1, Integer::sum)))
+                    .withTimeout(Duration.ofHours(1))
                     .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)))
                     .call()
                     .toString();
@@ -341,6 +354,7 @@ class ValuesTest {
                           call.progress().report(new BitSet());
                           return run + " " + call.progress().last(String.class).orElse("nothing");
                         })
+                    .withTimeout(Duration.ofHours(1))
                     .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)))
                     .call());
     EXECUTION_COUNTS.clear();

@@ -20,7 +20,7 @@ import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
 class VirtualTimeLimitsTest {
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Sleeper {
     public String run() {
       Workflow.sleep(Duration.ofDays(1));
@@ -28,7 +28,7 @@ class VirtualTimeLimitsTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   public static class Caller {
     private final Runnable service;
 
@@ -90,28 +90,6 @@ class VirtualTimeLimitsTest {
         .register(Caller.class, service)
         .run(cluster -> cluster.start(Caller::run, "run").result(Duration.ofHours(1)));
     assertThat(processed).containsExactly(1, 60);
-  }
-
-  @DistributedWorkflow(edition = 2)
-  public static class OlderSleeper {
-    public void run() {
-      Workflow.sleep(Duration.ofSeconds(610));
-    }
-  }
-
-  @Test
-  void beforeEdition3AStartWaitsUntilItsQueueHasCapacity() {
-    VirtualCluster.of(1)
-        .register(OlderSleeper.class)
-        .queue("one", QueueLimits.atMost(1).withWaiting(1))
-        .run(
-            cluster -> {
-              RaftoralClient client = cluster.client().with(StartOptions.DEFAULT.withQueue("one"));
-              for (String id : List.of("running", "waiting", "delayed")) {
-                client.start(OlderSleeper::run, id);
-              }
-              assertThat(client.describe("running").summary().status().ended()).isTrue();
-            });
   }
 
   @Test

@@ -16,9 +16,11 @@ import io.raftoral.workflow.TypedRun;
 import io.raftoral.workflow.Watchable;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +39,7 @@ class WatchedWorkflowTest {
   record Weight(int grams) {}
 
   /** Performs the steps of its input, and assigns those that it does not know. */
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   public static class Steps {
     @Replicated private String status = "NEW";
     @Replicated private int count;
@@ -80,7 +82,10 @@ class WatchedWorkflowTest {
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(Steps.class).register(Threaded.class).build();
+      SimulatedCluster.of(3)
+          .register(Steps.class)
+          .register(WorkflowType.of(Threaded.class).withOldRules(OldRules.THREADS))
+          .build();
 
   private TypedRun<Steps, ?> start(String script) {
     return cluster.start(Steps::run, "w", script);
@@ -231,6 +236,10 @@ class WatchedWorkflowTest {
     }
     assertThatThrownBy(() -> values(cluster.client().handle("nobody"), ""))
         .hasMessageContaining("no workflow has the id");
+  }
+
+  @Test
+  void aStoredThreadsRunCannotBeWatched() {
     assertThatThrownBy(() -> values(cluster.start(Threaded::run, "t"), ""))
         .hasMessageContaining("THREADS");
   }

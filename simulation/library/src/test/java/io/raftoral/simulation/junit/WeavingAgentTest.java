@@ -6,7 +6,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.WeavingAgent;
 import java.io.IOException;
@@ -55,7 +54,7 @@ class WeavingAgentTest {
 
       assertThat(Files.readAllLines(directory.resolve("journals"))).isEqualTo(expected);
       assertThat(expected.get(0)).contains("inherited", "inner", "total", "charge", "shared");
-      assertThat(expected.get(1)).contains("own").doesNotContain("charge", "shared");
+      assertThat(expected.get(1)).contains("own", "charge", "shared");
       assertThat(Files.readAllLines(directory.resolve("copied"))).containsExactly("InnerException");
     } finally {
       process.destroyForcibly();
@@ -72,7 +71,7 @@ class WeavingAgentTest {
   }
 
   private static Stream<Class<?>> workflows() {
-    return Stream.of(EditionTwo.class, EditionOne.class, InnerException.class);
+    return Stream.of(Invoice.class, Borrower.class, InnerException.class);
   }
 
   private static List<String> journals() {
@@ -80,8 +79,7 @@ class WeavingAgentTest {
         Stream.concat(
                 workflows().map(each -> WorkflowType.of(each)),
                 Stream.of(
-                    WorkflowType.of("plain", 1, int.class, int.class, (_, _) -> EditionTwo.shared())
-                        .withOldRules(OldRules.EDITION_1)))
+                    WorkflowType.of("plain", 1, int.class, int.class, (_, _) -> Invoice.shared())))
             .toArray(WorkflowType<?, ?>[]::new);
     List<String> journals = new ArrayList<>();
     try (VirtualCluster cluster = VirtualCluster.of(1).register(types).open()) {
@@ -98,14 +96,14 @@ class WeavingAgentTest {
   }
 
   static class Payments {
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int charge() {
       return 1;
     }
   }
 
   abstract static class Base {
-    @SideEffect
+    @SideEffect(timeout = "1h")
     int inherited() {
       return 10;
     }
@@ -114,17 +112,17 @@ class WeavingAgentTest {
   static final class Helper {
     private Helper() {}
 
-    static void add(EditionTwo workflow, int amount) {
+    static void add(Invoice workflow, int amount) {
       workflow.total += amount;
     }
   }
 
-  @DistributedWorkflow(edition = 2)
-  static class EditionTwo extends Base {
+  @DistributedWorkflow
+  static class Invoice extends Base {
     @Replicated int total = shared();
 
     class Inner {
-      @SideEffect
+      @SideEffect(timeout = "1h")
       int inner() {
         return total;
       }
@@ -135,26 +133,26 @@ class WeavingAgentTest {
       return new Inner().inner() + shared();
     }
 
-    @SideEffect
+    @SideEffect(timeout = "1h")
     static int shared() {
       return 100;
     }
   }
 
-  /** Its calls of a service and of another workflow class are not steps. */
-  @DistributedWorkflow(edition = 1)
-  static class EditionOne {
-    @SideEffect
+  /** Calls the side effects of a service and of another workflow class. */
+  @DistributedWorkflow
+  static class Borrower {
+    @SideEffect(timeout = "1h")
     int own() {
       return 10;
     }
 
     public int run(int input) {
-      return input + own() + new Payments().charge() + EditionTwo.shared();
+      return input + own() + new Payments().charge() + Invoice.shared();
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
   static class InnerException extends Base {
     @SuppressWarnings({"serial", "ClassCanBeStatic"})
     class Declined extends RuntimeException {}

@@ -9,7 +9,6 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,19 +16,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Correct programs that are close to the corrected rules for timeouts and cancellation, and must
- * not notice them. They use only the API of 0.6.0, and pass on its jars too.
- */
-class ReleasedTimeoutsTest {
+/** What a run's timeout, and a step's total timeout, do to compensations and restarts. */
+class RunTimeoutsTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final StartOptions ONE_MINUTE = StartOptions.DEFAULT.withTimeout(MINUTE);
 
   private final List<String> ledger = new ArrayList<>();
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code)
-        .withOldRules(OldRules.EDITION_2);
+    return WorkflowType.of(name, 1, String.class, String.class, code);
   }
 
   private static SimulatedCluster start(StartOptions options, WorkflowType<?, ?>... types) {
@@ -46,7 +41,10 @@ class ReleasedTimeoutsTest {
   }
 
   private String call(WorkflowContext context, String name) {
-    context.sideEffect(name, Boolean.class, _ -> ledger.add(name)).call();
+    context
+        .sideEffect(name, Boolean.class, _ -> ledger.add(name))
+        .withTimeout(Duration.ofHours(1))
+        .call();
     return name;
   }
 
@@ -134,6 +132,7 @@ class ReleasedTimeoutsTest {
                       var _ = call(context, "reserve");
                       context
                           .sideEffect("charge", Boolean.class, _ -> ledger.add("charge"))
+                          .withTimeout(Duration.ofHours(1))
                           .withLimit("paused")
                           .call();
                       return "paid";
