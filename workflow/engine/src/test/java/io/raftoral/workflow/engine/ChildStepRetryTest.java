@@ -91,8 +91,7 @@ class ChildStepRetryTest {
     if (reaction != Reaction.REFUNDS || depth > 0) {
       // Earlier releases allowed this restart, so it only gets a warning.
       assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
-      assertThat(ClientProvider.restartKeyWarning(cluster.client, "c0", 0))
-          .contains(reaction.refusal());
+      assertThat(ClientProvider.restartKeyWarning(cluster.client, "c0", 0)).contains(CONTINUED);
     }
   }
 

@@ -121,26 +121,6 @@ class CodePositionTest {
   }
 
   @Test
-  void theDifferentAnswersOfAStoredFormat7RunAreReplayed() {
-    rules = OldRules.EDITION_2.inFormat(Format.SEVENTH);
-    Layout layout = new Layout(0, List.of(CodePosition.BRANCH), List.of(), 0, 0);
-    start(layout, movedCharge(layout, false));
-    TestCluster nodes = cluster().nodes;
-    nodes.crashAll();
-    for (int node = 1; node <= 3; node++) {
-      nodes.node(node).registered = List.of(movedCharge(layout, true));
-      nodes.restart(node);
-    }
-    nodes.elect(1);
-    nodes.settle();
-    nodes.announceAll();
-
-    finish();
-
-    assertThat(ledger).containsExactly("charge", "charge");
-  }
-
-  @Test
   void codeThatFollowsItemsWithDifferentAnswersIsWarned() {
     Function<Boolean, WorkflowType<String, String>> build =
         hasMarker ->

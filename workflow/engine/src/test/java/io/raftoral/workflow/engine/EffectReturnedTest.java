@@ -94,6 +94,14 @@ class EffectReturnedTest {
     return cluster;
   }
 
+  private static void assertExecutedOnceAndBlocked(TestCluster cluster) {
+    assertThat(cluster.world.calls()).hasSize(1);
+    for (int node = 2; node <= 3; node++) {
+      assertThat(cluster.describe(node, "w").problem())
+          .contains("what effect charge returned does not survive a JSON round trip");
+    }
+  }
+
   private static void assertExecutedOnce(TestCluster cluster, Class<?> thrown) {
     assertThat(cluster.world.calls()).hasSize(1);
     for (int node = 2; node <= 3; node++) {
@@ -122,24 +130,33 @@ class EffectReturnedTest {
   }
 
   @Test
-  void aNonSerializableResultIsNotRetried() {
+  void aNonSerializableResultBlocksTheRun() {
+    for (Object value : List.of(new Receipt("7"), new Broken("7"))) {
+      assertExecutedOnceAndBlocked(
+          runWithFailover(OldRules.NONE, value, effect -> effect.withRetry(FIVE_ATTEMPTS)));
+    }
+  }
+
+  @Test
+  void aNonSerializableResultIsThrownInAStoredEdition1Run() {
     assertExecutedOnce(
-        runWithFailover(OldRules.NONE, new Receipt("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
+        runWithFailover(
+            OldRules.EDITION_1, new Receipt("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         PayloadException.class);
     assertExecutedOnce(
-        runWithFailover(OldRules.NONE, new Broken("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
+        runWithFailover(
+            OldRules.EDITION_1, new Broken("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         SideEffectFailedException.class);
   }
 
   @Test
   void aSerializationFailureNeverCountsAsNotExecuted() {
     RetryPolicy retryAnyException = FIVE_ATTEMPTS.notExecutedOn(List.of(RuntimeException.class));
-    assertExecutedOnce(
+    assertExecutedOnceAndBlocked(
         runWithFailover(
             OldRules.NONE,
             new Receipt("7"),
-            effect -> effect.withRetry(retryAnyException).withDelivery(Delivery.AT_MOST_ONCE)),
-        PayloadException.class);
+            effect -> effect.withRetry(retryAnyException).withDelivery(Delivery.AT_MOST_ONCE)));
   }
 
   @Test

@@ -334,7 +334,10 @@ class FailedStepRetryTest {
     cluster.racing.nodes.runtime.pass(Duration.ofHours(23).toMillis());
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
-    assertThat(cluster.warnings()).isEmpty();
+    assertThat(cluster.warnings())
+        .singleElement()
+        .asString()
+        .startsWith("step charge failed without a definite response");
     cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
     assertRetryBooks("reserve", "charge", "ship");
     assertThat(cluster.warnings()).hasSize(2).allMatch(warning -> warning.contains("24 hours"));

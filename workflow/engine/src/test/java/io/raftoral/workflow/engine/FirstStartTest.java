@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RefusedException;
@@ -13,7 +12,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A run never gets older rules only because the cluster is not ready. */
 class FirstStartTest {
   private static final WorkflowType<String, String> NEW =
-      type("new", (context, _) -> "defaults " + ((RunOfFormat) context).hasStepDefaults());
+      WorkflowType.of(
+          "new",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> "defaults " + ((RunOfFormat) context).hasStepDefaults());
 
   @ParameterizedTest(name = "{0} of 3 members have announced their types")
   @ValueSource(ints = {0, 2})

@@ -2,15 +2,13 @@ package io.raftoral.workflow.engine;
 
 import static io.raftoral.workflow.engine.RacingCluster.SECOND;
 import static io.raftoral.workflow.engine.RacingCluster.call;
+import static io.raftoral.workflow.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.WorkflowCode;
-import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -19,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A handler's exception neither abandons a compensation nor passes for another step's failure. */
@@ -131,33 +128,26 @@ class HandlerFailuresTest {
     RacingCluster.running(DeployedCluster.build(Batch.class)).assertResult("true false");
   }
 
-  @ParameterizedTest
-  @CsvSource({"EDITION_1, false", "EDITION_3, true"})
-  void aFailedStepEndsAWaitForAChildOnlyInAStoredEdition1Run(Rules rules, boolean pays) {
+  @Test
+  void aFailedStepOfAHandlerDoesNotEndAWaitForAChild() {
     var child =
-        rules.type(
+        type(
             "child",
             (context, _) -> {
               context.sleep(SECOND);
               return "";
             });
-    RacingCluster cluster = new RacingCluster(child, rules.type(new Payer(child, ledger))).start();
+    RacingCluster cluster =
+        RacingCluster.running(
+            child,
+            type(
+                (context, _) -> {
+                  context.onSignal("mail", String.class, each -> call(context, ledger, each));
+                  context.startChild(child, "c", "").result();
+                  return call(context, ledger, "pay");
+                }));
     cluster.signal("mail", "fail to mail");
-    cluster.finish();
-    assertThat(ledger.contains("pay")).isEqualTo(pays);
-  }
-
-  private record Payer(WorkflowType<String, String> child, List<String> ledger)
-      implements WorkflowCode<String, String> {
-    @Override
-    public String run(WorkflowContext context, String input) {
-      context.onSignal("mail", String.class, each -> call(context, ledger, each));
-      try {
-        context.startChild(child, "c", "").result();
-        return call(context, ledger, "pay");
-      } catch (SideEffectFailedException _) {
-        return "stopped";
-      }
-    }
+    cluster.assertResult("pay");
+    assertThat(ledger).containsExactly("fail to mail", "pay");
   }
 }

@@ -349,9 +349,12 @@ class HandlersTest extends Scenarios {
     testCluster.settle();
     send(testCluster, "note", "n", "x", true);
     unblock(testCluster);
+    assertThat(testCluster.engine(1).waits().awaitUpdate("w", "n"))
+        .isCompletedWithValueMatching(
+            answer -> text(answer).equals(LimitExceededException.class.getName()));
     for (int node = 1; node <= 3; node++) {
       RunDescription run = testCluster.describe(node, "w");
-      assertThat(run.failureType()).isEqualTo(LimitExceededException.class.getName());
+      assertThat(run.result()).isEqualTo("\"done\"");
       assertThat(run.journal().stream().map(RunDescription.Checkpoint::kind)).contains("effect");
       assertThat(testCluster.node(node).blocked).isEmpty();
     }

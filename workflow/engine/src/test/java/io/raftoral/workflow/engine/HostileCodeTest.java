@@ -62,36 +62,27 @@ class HostileCodeTest {
   }
 
   @Test
-  void aSerializationErrorBecomesTheOutcomeOfAnAtMostOnceEffect() {
+  void aSerializationErrorBlocksTheRunWithoutRepeatingAnAtMostOnceEffect() {
     AtomicInteger executions = new AtomicInteger();
-    RunDescription run =
-        assertFinishedOnAllNodes(
-            startWorkflow(
-                (context, input) -> {
-                  StringBuilder seen = new StringBuilder();
-                  try {
-                    context
-                        .sideEffect(
-                            "charge",
-                            Trap.class,
-                            effect -> {
-                              executions.incrementAndGet();
-                              return new Trap("x");
-                            })
-                        .withTimeout(Duration.ofHours(1))
-                        .withDelivery(Delivery.AT_MOST_ONCE)
-                        .call();
-                  } catch (SideEffectFailedException failed) {
-                    seen.append(failed.failureType());
-                  }
-                  return seen.toString();
-                }));
-
+    TestCluster cluster =
+        startWorkflow(
+            (context, input) ->
+                context
+                    .sideEffect(
+                        "charge",
+                        Trap.class,
+                        effect -> {
+                          executions.incrementAndGet();
+                          return new Trap("x");
+                        })
+                    .withTimeout(Duration.ofHours(1))
+                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .call()
+                    .id());
     assertThat(executions).hasValue(1);
-    assertThat(run.result()).isEqualTo("\"java.lang.AssertionError\"");
-    assertThat(run.journal())
-        .extracting(RunDescription.Checkpoint::kind)
-        .containsExactly("effect", "completed");
+    RunDescription run = cluster.describe(3, "w");
+    assertThat(run.problem()).contains("does not survive a JSON round trip: sprung");
+    assertThat(run.journal()).extracting(RunDescription.Checkpoint::kind).containsExactly("effect");
   }
 
   @Test
@@ -167,6 +158,7 @@ class HostileCodeTest {
                     context
                         .sideEffect("e", String.class, effect -> "done")
                         .withTimeout(Duration.ofSeconds(Long.MAX_VALUE))
+                        .withHeartbeatTimeout(Duration.ofHours(1))
                         .call()));
 
     assertThat(run.result()).isEqualTo("\"done\"");

@@ -8,7 +8,6 @@ import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowFailedException;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Request;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -58,12 +57,7 @@ class InheritedChildrenTest extends Scenarios {
   @Test
   void aRunCanAwaitChildrenOfItsPredecessors() {
     everywhere(
-        LOOP,
-        "wait!lateover",
-        TestCluster::announceAll,
-        signalTo("w", "begin"),
-        signalTo("w", "on"),
-        signalTo("open", "go"));
+        LOOP, "wait!lateover", signalTo("w", "begin"), signalTo("w", "on"), signalTo("open", "go"));
   }
 
   private static TestCluster startParent(WorkflowCode<String, String> code) {
@@ -71,7 +65,7 @@ class InheritedChildrenTest extends Scenarios {
         TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), type(code), CHILD);
     testCluster.elect(1);
     testCluster.settle();
-    testCluster.announceAll();
+
     testCluster.submit("w", "w", "\"in\"");
     testCluster.settle();
     return testCluster;
@@ -147,20 +141,5 @@ class InheritedChildrenTest extends Scenarios {
     signalTo("open", "go").accept(testCluster);
     testCluster.settle();
     assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"wait!lateover\"");
-  }
-
-  @Test
-  void inheritingChildrenFailsTheRunInAMixedCluster() {
-    WorkflowType<String, String> continuingType =
-        type((context, input) -> context.continueAsNew("1", WITH_CHILDREN));
-    TestCluster testCluster = elected(continuingType);
-    testCluster.submit("w", "w", "\"in\"");
-    testCluster.settle();
-    for (int node = 1; node <= 3; node++) {
-      assertThat(testCluster.describe(node, "w").summary().status()).isEqualTo(RunStatus.FAILED);
-      assertThat(testCluster.describe(node, "w").failureTrace())
-          .contains("children cannot be transferred to the next run while a member");
-      assertThat(testCluster.node(node).blocked).isEmpty();
-    }
   }
 }

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -112,15 +113,21 @@ class LineageTest {
     assertThat(((RefusedException) response.exceptionNow()).code()).isEqualTo(code);
   }
 
-  @Test
-  void redeliveredRequestsDoNotReachARunThatReusesTheId() {
+  /** Only a stored run remembers them after a second continuation. */
+  @ParameterizedTest
+  @CsvSource({"EDITION_3, 1", "EDITION_2, 2"})
+  void redeliveredRequestsDoNotReachARunThatReusesTheIdOrAStoredRunsSuccessors(
+      RacingCluster.Rules rules, int continuations) {
+    cluster = open(rules);
     long first = send(start("x", "a"));
     send(signal("old", "c"));
     Request.Cancel cancel = new Request.Cancel("w", "cancel", "", false);
     send(cancel);
     pause();
     send(start("y", "b"));
-    signals("continue", "continue");
+    for (int i = 0; i < continuations; i++) {
+      signals("continue");
+    }
 
     assertThat(send(start("x", "a"))).isEqualTo(first);
     send(signal("old", "c"));

@@ -244,7 +244,9 @@ class MarkerSearchTest {
                   String.class,
                   (context, input) -> {
                     String stepResult = changedStep.apply(context);
-                    var _ = context.startChild(part, context.workflowId() + "-part", "");
+                    if (input.isEmpty()) {
+                      var _ = context.startChild(part, context.workflowId() + "-part", "");
+                    }
                     context.receive("go", String.class);
                     return context.continueAsNew(
                         stepResult, ContinueOptions.DEFAULT.withChildren());

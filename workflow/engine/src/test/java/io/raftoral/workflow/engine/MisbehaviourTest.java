@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.LimitExceededException;
-import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
@@ -199,33 +198,28 @@ class MisbehaviourTest {
   }
 
   @Test
-  void anOutcomeThatIsTooLargeOrUnreadableIsAnExceptionOnEveryReplica() {
-    RunDescription run =
-        assertSameOnAllNodes(
-            startWorkflow(
-                SMALL_LIMITS,
-                (context, input) -> {
-                  String result = "";
-                  try {
-                    context
-                        .sideEffect("e", String.class, effect -> "x".repeat(200))
-                        .withTimeout(Duration.ofHours(1))
-                        .call();
-                  } catch (LimitExceededException tooLarge) {
-                    result += "too large, ";
-                  }
-                  try {
-                    context
-                        .sideEffect("e", CyclicValue.class, effect -> new CyclicValue())
-                        .withTimeout(Duration.ofHours(1))
-                        .call();
-                  } catch (PayloadException unwritable) {
-                    result += "unwritable";
-                  }
-                  return result;
-                }));
-
-    assertThat(run.result()).isEqualTo("\"too large, unwritable\"");
+  void anOutcomeThatIsTooLargeIsAnExceptionAndAnUnwritableOneBlocksEveryReplica() {
+    TestCluster cluster =
+        startWorkflow(
+            SMALL_LIMITS,
+            (context, input) -> {
+              try {
+                return context
+                    .sideEffect("large", String.class, effect -> "x".repeat(200))
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
+              } catch (LimitExceededException tooLarge) {
+                return context
+                    .sideEffect("cyclic", CyclicValue.class, effect -> new CyclicValue())
+                    .withTimeout(Duration.ofHours(1))
+                    .call()
+                    .toString();
+              }
+            });
+    for (int node = 1; node <= 3; node++) {
+      assertThat(cluster.describe(node, "w").problem())
+          .contains("what effect cyclic returned does not survive a JSON round trip");
+    }
   }
 
   /** Cannot be serialized, because it refers to itself. */

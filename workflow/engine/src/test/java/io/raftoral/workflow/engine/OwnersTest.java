@@ -97,6 +97,7 @@ class OwnersTest {
   @Test
   void workflowsSpreadOverAllNodesOnceEveryMemberOptsIn() {
     TestCluster cluster = program.shared(3);
+    cluster.announcesAtStart = false;
     cluster.elect(1);
     cluster.settle();
     cluster.announce(1);
