@@ -10,7 +10,6 @@ import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -31,10 +30,6 @@ final class DeployedCluster {
   private int requests;
 
   DeployedCluster(OwnersMode owners, WorkflowType<?, ?>... types) {
-    this(owners, Format.NEWEST, types);
-  }
-
-  DeployedCluster(OwnersMode owners, int format, WorkflowType<?, ?>... types) {
     typeName = types[0].name();
     three = TestCluster.unopened(3, config -> config, types);
     Map<Class<?>, Integer> builds = new HashMap<>();
@@ -44,7 +39,6 @@ final class DeployedCluster {
                 ? CodeFingerprint.of(type.code())
                 : builds.computeIfAbsent(
                     SingleAttempts.unwrapped(type).getClass(), lambda -> builds.size() + 1);
-    IntStream.rangeClosed(1, 3).forEach(node -> three.node(node).format = format);
     (owners == OwnersMode.EVERY_NODE ? three.share() : three).open();
     three.elect(1);
     three.settle();
@@ -62,21 +56,16 @@ final class DeployedCluster {
     return text.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Restarts every node in turn with these types and the newest format. */
+  /** Restarts every node in turn with these types. */
   void deploy(WorkflowType<?, ?>... types) {
     IntStream.rangeClosed(1, 3).forEach(node -> deployTo(node, types));
   }
 
   /** Restarts one node, which then leads, so that it executes runs under either ownership mode. */
   void deployTo(int node, WorkflowType<?, ?>... types) {
-    deployTo(node, Format.NEWEST, types);
-  }
-
-  void deployTo(int node, int format, WorkflowType<?, ?>... types) {
     three.engine(node).makeDurable();
     three.crash(node);
     three.node(node).registered = List.of(types);
-    three.node(node).format = format;
     three.restart(node);
     three.elect(node);
     three.settle();

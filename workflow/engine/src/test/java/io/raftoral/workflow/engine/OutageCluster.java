@@ -13,7 +13,6 @@ import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,11 +60,8 @@ final class OutageCluster {
           null);
 
   void run(WorkflowType<?, ?>... types) {
-    run(Format.NEWEST, types);
-  }
 
-  void run(int format, WorkflowType<?, ?>... types) {
-    racing = new RacingCluster(format, types);
+    racing = new RacingCluster(types);
     racing.start().finish();
   }
 

@@ -30,7 +30,7 @@ class PlantedDeploymentBugsIT {
     "a node is gated without a peer, engine.deploy.ReplayGate#isRegression, 1, ReplayGateTest#aColdStartWithoutTheOldNodeOpensTheGate",
     "a lost peer counts forever, engine.deploy.Peer#isWitness, 1, ReplayGateTest#theGateOpensWhenTheLastOldNodeIsLost",
     "a rollback is gated, engine.deploy.ReplayGate#isExempt, 0, ReplayGateTest#aRollbackPassesAlthoughItCannotReplayNewerRuns",
-    "an unreadable last entry throws inside a saga, engine.replica.BranchBlocker#checkMayContinue, 0, UnreadableHistoryTest#aRunOfAnEarlierFormatIsNotCompensated",
+    "an unreadable last entry throws inside a saga, engine.replica.BranchBlocker#checkMayContinue, 0, UnreadableHistoryTest#aStoredFormat3RunIsNotCompensated",
     "a renamed exception reaches the code, engine.operation.EffectRetries#checkRebuildable, 0, UnreadableHistoryTest#aRenamedExceptionBlocks",
     "a missing map key is ignored, payload.TypedValue#isEvolved, 1, ToleratedChangesTest#aMissingMapKeyBlocks",
     "the deadline is recomputed, engine.state.model.Outcome$TimerSet#deadlineMs, 9000000000000, ToleratedChangesTest#theRecordedDeadlineStands",

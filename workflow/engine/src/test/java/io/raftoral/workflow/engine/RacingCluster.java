@@ -12,7 +12,6 @@ import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.List;
@@ -61,13 +60,9 @@ final class RacingCluster {
   final DeployedCluster deployed;
   final TestCluster nodes;
 
-  RacingCluster(int format, WorkflowType<?, ?>... types) {
-    deployed = new DeployedCluster(OwnersMode.LEADER, format, types);
-    nodes = deployed.three;
-  }
-
   RacingCluster(WorkflowType<?, ?>... types) {
-    this(Format.NEWEST, types);
+    deployed = new DeployedCluster(OwnersMode.LEADER, types);
+    nodes = deployed.three;
   }
 
   static RacingCluster running(WorkflowType<?, ?>... types) {

@@ -12,7 +12,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -41,19 +40,9 @@ abstract class Scenarios {
     return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
-  /** Starts a three-node cluster with node 1 as its leader. */
+  /** Starts three nodes, of which node 1 leads. Steps make {@link SingleAttempts}. */
   TestCluster three(WorkflowType<?, ?>... types) {
     return elected(Stream.of(types).map(SingleAttempts::of).toArray(WorkflowType<?, ?>[]::new));
-  }
-
-  /** Like {@link #three}, with changed types and the newest format. */
-  final TestCluster threeAnnounced(
-      UnaryOperator<WorkflowType<?, ?>> change, WorkflowType<?, ?>... types) {
-    TestCluster testCluster =
-        elected(Stream.of(types).map(change).toArray(WorkflowType<?, ?>[]::new));
-    testCluster.announceAll();
-    testCluster.settle();
-    return testCluster;
   }
 
   /** Like {@link #three}, but with unchanged types. */
@@ -65,10 +54,7 @@ abstract class Scenarios {
     return testCluster;
   }
 
-  /**
-   * Returns three nodes that have announced their capabilities, which enables queues. If {@code
-   * shared}, every node owns workflows.
-   */
+  /** Like {@link #three}, a second later. If {@code shared}, every node owns workflows. */
   final TestCluster announced(boolean shared, WorkflowType<?, ?> type) {
     TestCluster testCluster =
         shared
