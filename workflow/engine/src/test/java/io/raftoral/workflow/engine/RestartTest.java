@@ -119,11 +119,10 @@ class RestartTest {
       charges.set(0);
       broken.set(true);
       TestCluster cluster = clusterWithFailedRun(nodes);
-      List<String> kinds = mainBranchEntryKinds(cluster);
+      int length = Math.toIntExact(cluster.describe(1, "w").summary().checkpoints());
       broken.set(false);
-      assertThat(restartRefusalCode(cluster, kinds.size()))
-          .isEqualTo(RefusedException.Code.BAD_REQUEST);
-      for (int position = kinds.size() - 1; position >= 0; position--) {
+      assertThat(restartRefusalCode(cluster, length)).isEqualTo(RefusedException.Code.BAD_REQUEST);
+      for (int position = length - 1; position >= 0; position--) {
 
         restart(cluster, position);
         cluster.advance(12_000);
@@ -132,7 +131,7 @@ class RestartTest {
         for (int node = 1; node <= nodes; node++) {
           RunDescription run = cluster.describe(node, "w");
           assertThat(run.result())
-              .as("%s of %s: %s", position, kinds, run)
+              .as("%s of %s: %s", position, length, run)
               .isEqualTo("\"" + charge + "abc!s\"");
           assertThat(run.variables()).containsEntry("charge", String.valueOf(charge));
         }

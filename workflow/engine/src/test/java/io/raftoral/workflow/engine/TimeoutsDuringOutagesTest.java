@@ -236,7 +236,8 @@ class TimeoutsDuringOutagesTest {
     assertThat(ledger).containsExactly("ship");
     assertThat(cluster.warningKinds())
         .containsExactly(RunWarning.OUTCOME_UNKNOWN, RunWarning.UNHANDLED_MESSAGE);
-    assertThat(cluster.warnings("w").getFirst().message()).contains("XXX");
+    assertThat(cluster.warnings("w").getFirst().message())
+        .startsWith("step mail failed to get a definite response");
   }
 
   @Test
