@@ -143,6 +143,8 @@ final class NodeComponents {
               new SharedStore(settings, this::engine, this::members),
               SharedStore::stop);
       engine = openEngine(settings, id, listener, sharedStore);
+      RetryUpgradeCheck retries = new RetryUpgradeCheck(engine, settings.name(), settings.types());
+      retries.enforce();
 
       RosterFile rosterFile = new RosterFile(directory);
       Roster storedRoster = RosterFile.read(directory.path());
@@ -205,7 +207,7 @@ final class NodeComponents {
       monitors.clock().start();
       replication.host().start(driver);
       standbys = new StandbyMonitor(engine::standbys);
-      startMonitors(settings, sharedStore);
+      startMonitors(settings, sharedStore, retries);
       refresher.start();
       replication.bootstrap().awaitIfAlone();
       complete = true;
@@ -386,15 +388,14 @@ final class NodeComponents {
   }
 
   /** Starts the periodic checks, which need the running driver. */
-  private void startMonitors(NodeSettings settings, SharedStore sharedStore) {
+  private void startMonitors(NodeSettings settings, SharedStore sharedStore, RetryUpgradeCheck retries) {
     monitors.disk().start();
     monitors.certificates().start();
     monitors.pauses().start();
     monitors.userCode().start();
     engine.startProbes();
     sharedStore.start();
-    new NodeReporter(members.self(), engine, server, requestThreads)
-        .start(!settings.join().isEmpty() || !storage.directory().identity().isInitialMember());
+    new NodeReporter(members.self(), engine, group, server, requestThreads, retries).start(!settings.join().isEmpty() || !storage.directory().identity().isInitialMember());
     new RejoinLogger(members, group, requestThreads).scheduleCheck();
     TransferMonitor transfers = new TransferMonitor(group, members, requestThreads::schedule);
     registerHealthCheck("snapshot-transfer", transfers::healthProblem);

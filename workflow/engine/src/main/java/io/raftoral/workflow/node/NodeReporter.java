@@ -1,5 +1,7 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.raft.driver.Group;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.node.LearnerPromotion;
 import io.raftoral.proto.log.QueuedLog;
@@ -31,6 +33,8 @@ final class NodeReporter {
   private static final long LOCAL_CHECK_INTERVAL_MS = 1_000;
 
   private final WorkflowEngine engine;
+  private final Group group;
+  private final RetryUpgradeCheck retryCheck;
   private final RequestServer server;
   private final RequestThreads threads;
   private final ClusterMember self;
@@ -38,7 +42,9 @@ final class NodeReporter {
   private final String name;
 
   NodeReporter(
-      ClusterMember self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
+      ClusterMember self, WorkflowEngine engine, Group group, RequestServer server, RequestThreads threads, RetryUpgradeCheck retryCheck) {
+ this.group = group;
+ this.retryCheck = retryCheck;
     this.engine = engine;
     this.server = server;
     this.threads = threads;
@@ -54,13 +60,31 @@ final class NodeReporter {
    *     its promotion
    */
   void start(boolean joined) {
-    announce(0);
+    if (retryCheck.knowsAllTypes()) {
+      announce(0);
+    } else {
+      announceAfterCatchingUp(0);
+    }
     engine.setDivergenceReporter(new DivergenceReporter(server::sendToLeader, threads)::enqueue);
     if (joined) {
       new LearnerPromotion(
               self, new EngineMembership(engine), threads::schedule, this::requestPromotion)
           .start();
     }
+  }
+
+  /** Repeats the check of the node's startup, which had an empty or an outdated state. */
+  private void announceAfterCatchingUp(int retries) {
+    Futures.whenDone(
+        engine.readBarrier().thenRunAsync(retryCheck::enforce, threads.workers()),
+ _ -> announce(0),
+        failure -> {
+          if (failure instanceof ConfigurationException) {
+            group.fail("its workflow types were refused", failure);
+          } else {
+            threads.schedule(Deadline.pauseMs(retries), () -> announceAfterCatchingUp(retries + 1));
+          }
+        });
   }
 
   /**
