@@ -28,6 +28,7 @@ class PackageLayeringTest {
               ".task",
               ".replica",
               ".operation",
+              ".oldruns",
               ".lifecycle",
               ".deploy",
               ".schedule",

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * A side effect: a call from a workflow to an external system. The run's owner executes it and
  * records its return value or exception. Other replicas read that outcome from the journal.
  *
- * <p>The {@code with…} methods return a modified copy. In edition 3, a side effect that is not a
- * task needs a {@linkplain #withTimeout timeout}, a {@linkplain #withTotalTimeout total timeout} or
- * a {@linkplain #withHeartbeatTimeout heartbeat timeout}. Without one, its call blocks the run.
+ * <p>The {@code with…} methods return a modified copy. A side effect that is not a task needs a
+ * {@linkplain #withTimeout timeout}, a {@linkplain #withTotalTimeout total timeout} or a
+ * {@linkplain #withHeartbeatTimeout heartbeat timeout}. Without one, its call blocks the run.
  *
  * <p>Except for tasks, prefer a {@link io.raftoral.workflow.annotation.SideEffect} method.
  */
@@ -137,9 +137,9 @@ public interface Effect<T extends @Nullable Object> {
 
   /**
    * Sets whether a running attempt {@linkplain #withFinishOnCancel() finishes} after a
-   * cancellation. In edition 3, that is the default for a side effect that has a {@linkplain
-   * #withTimeout timeout} and no {@linkplain #withCancellationWait cancellation wait}, unless it is
-   * {@linkplain #readOnly read-only}.
+   * cancellation. That is the default for a side effect that has a {@linkplain #withTimeout
+   * timeout} and no {@linkplain #withCancellationWait cancellation wait}, unless it is {@linkplain
+   * #readOnly read-only}.
    */
   default Effect<T> withFinishOnCancel(boolean finishes) {
     throw new UnsupportedOperationException("this effect cannot finish after a cancellation");

@@ -10,11 +10,10 @@ import java.util.Map;
  * @param effect the name of the side effect
  * @param attempt the attempt number, starting at 1
  * @param idempotencyKey the key by which a service should deduplicate. For an at-least-once side
- *     effect in edition 3, all attempts share it. In older editions, and for at-most-once side
+ *     effect, all attempts share it. In stored runs of editions 1 and 2, and for at-most-once side
  *     effects, tasks, jobs and agents' calls, it is the {@link #attemptKey}
- * @param operationKey a key shared by all attempts of this side effect, in every edition. It
- *     differs for every other side effect and run, including those of other clusters with the same
- *     name
+ * @param operationKey a key shared by all attempts of this side effect. It differs for every other
+ *     side effect and run, including those of other clusters with the same name
  * @param fencingToken a number that never decreases for a workflow and increases when another node
  *     takes it over. A service that stores the highest token per workflow can reject requests from
  *     a previous owner

@@ -189,8 +189,7 @@ public final class NodeBuilder {
 
   /**
    * Sets when this node may help to create a new cluster if its directory is empty. The default is
-   * {@link BootstrapPolicy#ALL} if the node registers a type of edition 3, and otherwise {@link
-   * BootstrapPolicy#MAJORITY}. A node that uses {@link #join} never does.
+   * {@link BootstrapPolicy#ALL}. A node that uses {@link #join} never does.
    */
   public NodeBuilder bootstrap(BootstrapPolicy policy) {
     bootstrap = Objects.requireNonNull(policy, "policy");

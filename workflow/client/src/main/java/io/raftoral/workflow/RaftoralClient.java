@@ -487,8 +487,8 @@ public interface RaftoralClient extends AutoCloseable {
    *       The service may have stored that rejection under the key.
    *   <li>The step is {@code AT_MOST_ONCE}.
    *   <li>The retry would repeat a successful or interrupted step of another branch.
-   *   <li>An ancestor of edition 3 has received the failure, and is still open. The message says
-   *       how to finish the work.
+   *   <li>An ancestor has received the failure, and is still open. The message says how to finish
+   *       the work.
    *   <li>The run's parent or another ancestor has continued since it received the failure, even if
    *       it only waits or has returned. Recover that ancestor instead. As an exception, a batch
    *       with several children of this type may await the others or return; this client then logs
@@ -659,7 +659,7 @@ public interface RaftoralClient extends AutoCloseable {
    * ID and run number.
    */
   default long restartPoint(String id, long run) {
-    return RestartPoint.positionOf(restartPlan(id, run));
+    return restartPlan(id, run).positionOrThrow();
   }
 
   /**
@@ -722,7 +722,8 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Returns the edition in which a run started, which may be older than the deployed code's.
+   * Returns the edition that a run has recorded. It is 3, unless the run started before the upgrade
+   * to 0.11.0 and keeps older rules.
    *
    * @param run the run number; see {@link RunSummary#run}
    */

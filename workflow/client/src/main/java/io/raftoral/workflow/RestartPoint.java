@@ -37,7 +37,7 @@ final class RestartPoint {
   private long position;
   private boolean movedBeforeSaga;
   private String doubt = "";
-  private boolean positionRequired;
+  private boolean hasEvidence;
 
   private RestartPoint(RestartJournal journal, boolean blocked) {
     this.journal = journal;
@@ -70,13 +70,6 @@ final class RestartPoint {
     RestartPoint point = new RestartPoint(new RestartJournal(converted), false);
     point.moveBeforeSagasAndForks();
     return point.position;
-  }
-
-  static long positionOf(RestartPlan plan) {
-    if (!plan.positionRequired() && !plan.warning().isEmpty()) {
-      QueuedLog.of(RestartPoint.class).warn("{}", plan.warning());
-    }
-    return plan.positionOrThrow();
   }
 
   private static RestartPoint suggest(
@@ -115,7 +108,7 @@ final class RestartPoint {
     return new RestartPlan(
         point.position,
         point.doubt.isEmpty() ? "" : warning + point.doubt + point.childAdvice(client),
-        point.positionRequired || !point.doubt.isEmpty(),
+        !point.doubt.isEmpty(),
         point.steps.stream().map(RestartStep::preview).toList());
   }
 
@@ -616,11 +609,11 @@ final class RestartPoint {
     return RestartJournal.readIfRetained(client, id, run);
   }
 
-  /** Without {@code evidence} of a wrong result, an edition 1 run keeps its released position. */
+  /** Keeps the first reason, unless a later one is {@code evidence} of a wrong result. */
   private void doubt(boolean evidence, String reason) {
-    if (doubt.isEmpty() || (evidence && !positionRequired)) {
+    if (doubt.isEmpty() || (evidence && !hasEvidence)) {
       doubt = reason;
-      positionRequired = evidence;
+      hasEvidence = evidence;
     }
   }
 

@@ -663,17 +663,14 @@ public final class Workflow {
   }
 
   /**
-   * Returns the key by which a service should deduplicate the current side effect. In edition 3,
-   * all attempts of an at-least-once side effect share it; see {@link EffectContext}.
+   * Returns the key by which a service should deduplicate the current side effect. All attempts of
+   * an at-least-once side effect share it; see {@link EffectContext}.
    */
   public static String idempotencyKey() {
     return effect().idempotencyKey();
   }
 
-  /**
-   * Returns a key shared by all attempts of the current side effect, whatever its edition and
-   * delivery are.
-   */
+  /** Returns a key shared by all attempts of the current side effect, whatever its delivery is. */
   public static String operationKey() {
     return effect().operationKey();
   }

@@ -184,8 +184,8 @@ public interface WorkflowContext {
    * Registers a handler for signals with the given name, including those already pending. Handlers
    * start in arrival order, whenever this branch is waiting for a timer, a condition, a signal, a
    * child, other branches or a side effect. A handler may assign variables, call side effects and
-   * wait. No other code of the run executes during its side effects. See {@link Scheduling#THREADS}
-   * for the restrictions of older runs. Prefer a {@code @Signal} method.
+   * wait. No other code of the run executes during its side effects. Prefer a {@code @Signal}
+   * method.
    */
   <T extends @Nullable Object> void onSignal(
       String signal, Class<? super T> type, Consumer<T> handler);
@@ -255,7 +255,7 @@ public interface WorkflowContext {
    * wrapped in a {@link BranchFailedException}.
    *
    * <p>Tasks use this context and should pass results back as return values. Branches take turns
-   * and share variables; see {@link Scheduling}. At most 10,000 tasks run at once.
+   * and share variables. At most 10,000 tasks run at once.
    */
   <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks);
 
@@ -304,10 +304,8 @@ public interface WorkflowContext {
    * Starts a child workflow without waiting for it to finish. Cancelling this run also cancels the
    * child, which can then compensate; see {@link ChildWorkflow#result}.
    *
-   * <p>If this run ends first, the child is terminated, unless it has already been cancelled. The
-   * child is cancelled instead of terminated if this run failed or timed out, or if a parallel
-   * branch started the child. In edition 2, a branch that loses a race, or whose sibling fails,
-   * cancels the children that it has started.
+   * <p>If this run ends first, the child is cancelled. A branch that loses a race, or whose sibling
+   * fails, cancels the children that it has started.
    *
    * @param type the child's type; if a member lacks this version, the newest version that all
    *     members have is used
@@ -404,9 +402,9 @@ public interface WorkflowContext {
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E;
 
   /**
-   * Runs cleanup that cancellation does not interrupt. In edition 2, cancelled code can start steps
-   * and wait only here and in compensations. A cancellation that arrives meanwhile is thrown by the
-   * next step or wait after the block. The call takes no journal position.
+   * Runs cleanup that cancellation does not interrupt. Cancelled code can start steps and wait only
+   * here and in compensations. A cancellation that arrives meanwhile is thrown by the next step or
+   * wait after the block. The call takes no journal position.
    */
   default <T extends @Nullable Object, E extends Exception> T shielded(Shielded.Call<T, E> code)
       throws E {

@@ -13,12 +13,12 @@ import java.lang.annotation.Target;
  * method and records its return value or exception. Other replicas read that outcome from the
  * journal.
  *
- * <p>In edition 3, every side effect needs a {@link #timeout}, {@link #totalTimeout} or {@link
+ * <p>Every side effect needs a {@link #timeout}, {@link #totalTimeout} or {@link
  * #heartbeatTimeout}.
  *
- * <p>Since edition 2, the method may also belong to a service that the workflow class calls.
- * Annotate the class or interface through which it is called. The method must not change the
- * workflow's fields or its own arguments, because only its outcome is recorded.
+ * <p>The method may also belong to a service that the workflow class calls. Annotate the class or
+ * interface through which it is called. The method must not change the workflow's fields or its own
+ * arguments, because only its outcome is recorded.
  *
  * <p>An exception thrown by the method reaches the workflow with its original type on every
  * replica. It is reconstructed from its message and fields, which must survive a JSON round trip.
@@ -32,8 +32,8 @@ import java.lang.annotation.Target;
  * effect called from another side effect executes as part of its caller. Outside a run, for example
  * in a unit test, the method behaves as an ordinary method.
  *
- * <p>Since edition 2, the lint rejects a side effect that changes a field or an argument. If it
- * misses one, a run-time check blocks the run. That check detects two things:
+ * <p>The lint rejects a side effect that changes a field or an argument. If it misses one, a
+ * run-time check blocks the run. That check detects two things:
  *
  * <ul>
  *   <li>An assignment to a workflow field on the thread that executes the body.
@@ -62,11 +62,10 @@ public @interface SideEffect {
 
   /**
    * The retry policy. If neither the method nor its class states one, an at-least-once side effect
-   * of edition 3 code makes 30 attempts, from one second up to ten minutes apart, and then
-   * {@linkplain Retry#thenWait waits for an operator}. With a {@link #totalTimeout} it fails
-   * instead of waiting. In an update handler it fails after three attempts, unless it is shielded
-   * or part of a compensation. A {@code @Tool} method of the workflow class, and all other side
-   * effects, make a single attempt.
+   * makes 30 attempts, from one second up to ten minutes apart, and then {@linkplain Retry#thenWait
+   * waits for an operator}. With a {@link #totalTimeout} it fails instead of waiting. In an update
+   * handler it fails after three attempts, unless it is shielded or part of a compensation. A
+   * {@code @Tool} method of the workflow class, and all other side effects, make a single attempt.
    */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
 
@@ -137,9 +136,9 @@ public @interface SideEffect {
 
   /**
    * Whether a cancellation lets a running attempt finish instead of interrupting it, so that a
-   * compensation runs after it. Requires a {@link #timeout}. In edition 3, it is true for a side
-   * effect that has a timeout and states neither this element nor {@link #cancellationWait}, unless
-   * it is {@link #readOnly}.
+   * compensation runs after it. Requires a {@link #timeout}. It is true for a side effect that has
+   * a timeout and states neither this element nor {@link #cancellationWait}, unless it is {@link
+   * #readOnly}.
    *
    * @see io.raftoral.workflow.Effect#withFinishOnCancel()
    */
@@ -180,13 +179,12 @@ public @interface SideEffect {
 
   /**
    * The name of a method in the same class that determines the outcome of an {@link
-   * Delivery#AT_MOST_ONCE} side effect after a node failure or timeout, and in edition 3 after any
-   * exception that {@link #notOn} and {@link #notExecutedOn} do not list. The method takes either
-   * the side effect's parameters or none, and returns a {@link io.raftoral.workflow.Verified} of
-   * the side effect's return type. Inside it, {@link
-   * io.raftoral.workflow.Workflow#idempotencyKey()} returns the key of the attempt whose outcome
-   * was lost. Without a verifier, the workflow receives an {@link
-   * io.raftoral.workflow.OutcomeUnknownException}.
+   * Delivery#AT_MOST_ONCE} side effect after a node failure or timeout, and after any exception
+   * that {@link #notOn} and {@link #notExecutedOn} do not list. The method takes either the side
+   * effect's parameters or none, and returns a {@link io.raftoral.workflow.Verified} of the side
+   * effect's return type. Inside it, {@link io.raftoral.workflow.Workflow#idempotencyKey()} returns
+   * the key of the attempt whose outcome was lost. Without a verifier, the workflow receives an
+   * {@link io.raftoral.workflow.OutcomeUnknownException}.
    *
    * <p>The body must make one request, so turn off the HTTP client's own retries. If a second
    * request cannot connect, the engine assumes that nothing happened, and skips the verifier.

@@ -12,8 +12,7 @@ import java.lang.annotation.Target;
  *
  * <p>Handlers start in arrival order, whenever the workflow is waiting for a timer, a condition, a
  * signal, a child, its branches or a side effect. A handler may assign fields without locking, call
- * side effects and wait. No other code of the run executes during its side effects. See {@link
- * io.raftoral.workflow.Scheduling#THREADS} for the restrictions of older runs.
+ * side effects and wait. No other code of the run executes during its side effects.
  *
  * <p>An acknowledged signal is never lost and is delivered once.
  *

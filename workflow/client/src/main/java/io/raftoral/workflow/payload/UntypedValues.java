@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.introspect.AnnotatedField;
 
 /**
- * Warns about a value that is declared as {@code Object} and is read back as another class. No
- * edition rejects it, because code that passes on free-form JSON relies on that conversion.
+ * Warns about a value that is declared as {@code Object} and is read back as another class. It is
+ * not rejected, because code that passes on free-form JSON relies on that conversion.
  */
 final class UntypedValues {
   private UntypedValues() {}

@@ -388,14 +388,16 @@ final class NodeComponents {
   }
 
   /** Starts the periodic checks, which need the running driver. */
-  private void startMonitors(NodeSettings settings, SharedStore sharedStore, RetryUpgradeCheck retries) {
+  private void startMonitors(
+      NodeSettings settings, SharedStore sharedStore, RetryUpgradeCheck retries) {
     monitors.disk().start();
     monitors.certificates().start();
     monitors.pauses().start();
     monitors.userCode().start();
     engine.startProbes();
     sharedStore.start();
-    new NodeReporter(members.self(), engine, group, server, requestThreads, retries).start(!settings.join().isEmpty() || !storage.directory().identity().isInitialMember());
+    new NodeReporter(members.self(), engine, group, server, requestThreads, retries)
+        .start(!settings.join().isEmpty() || !storage.directory().identity().isInitialMember());
     new RejoinLogger(members, group, requestThreads).scheduleCheck();
     TransferMonitor transfers = new TransferMonitor(group, members, requestThreads::schedule);
     registerHealthCheck("snapshot-transfer", transfers::healthProblem);

@@ -1,10 +1,10 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.raft.driver.Group;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.node.LearnerPromotion;
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.WorkflowEngine;
@@ -42,9 +42,14 @@ final class NodeReporter {
   private final String name;
 
   NodeReporter(
-      ClusterMember self, WorkflowEngine engine, Group group, RequestServer server, RequestThreads threads, RetryUpgradeCheck retryCheck) {
- this.group = group;
- this.retryCheck = retryCheck;
+      ClusterMember self,
+      WorkflowEngine engine,
+      Group group,
+      RequestServer server,
+      RequestThreads threads,
+      RetryUpgradeCheck retryCheck) {
+    this.group = group;
+    this.retryCheck = retryCheck;
     this.engine = engine;
     this.server = server;
     this.threads = threads;
@@ -77,7 +82,7 @@ final class NodeReporter {
   private void announceAfterCatchingUp(int retries) {
     Futures.whenDone(
         engine.readBarrier().thenRunAsync(retryCheck::enforce, threads.workers()),
- _ -> announce(0),
+        _ -> announce(0),
         failure -> {
           if (failure instanceof ConfigurationException) {
             group.fail("its workflow types were refused", failure);

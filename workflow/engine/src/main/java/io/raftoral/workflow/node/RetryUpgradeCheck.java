@@ -13,7 +13,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps an upgraded program from retrying its steps unnoticed. A type of edition 1 or 2 attempted a
@@ -65,15 +64,15 @@ final class RetryUpgradeCheck {
       }
     }
     if (!problems.isEmpty()) {
- throw new ConfigurationException(
-            "node "
-                + node
-                + " cannot start: its cluster knows these workflow types from a release that did not"
-                + " retry steps by default. New runs attempt a step without a retry policy 30 times,"
-                + " which repeats its effect unless its service deduplicates idempotency keys."
-                + String.join("", problems)
-                + "\nSee docs/edition-1.md#upgrade-steps");
-}
+      throw new ConfigurationException(
+          "node "
+              + node
+              + " cannot start: its cluster knows these workflow types from a release that did not"
+              + " retry steps by default. New runs attempt a step without a retry policy 30 times,"
+              + " which repeats its effect unless its service deduplicates idempotency keys."
+              + String.join("", problems)
+              + "\nSee docs/edition-1.md#upgrade-steps");
+    }
   }
 
   private static void addProblem(WorkflowType<?, ?> type, List<String> problems) {

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A type that the cluster has stored with an older edition gets no default retries unnoticed. */
 class StoredTypeUpgradeTest {
@@ -153,8 +153,6 @@ class StoredTypeUpgradeTest {
       }
     }
   }
-
-  
 
   private NodeBuilder node(String name, WorkflowType<?, ?> type) {
     return Raftoral.node(name)

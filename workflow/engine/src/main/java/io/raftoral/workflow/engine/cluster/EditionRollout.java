@@ -9,14 +9,14 @@ import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
 
-/** Keeps code from getting a run of an older edition only because the cluster is not ready yet. */
+/** Keeps a new run from getting an older edition only because the cluster is not ready yet. */
 public final class EditionRollout {
   private EditionRollout() {}
 
   /**
    * Whether starts of a type have to wait for its announcement, or for the format of its edition.
-   * They do not if a member still declares an older edition: runs keep that edition until the
-   * deployment is complete.
+   * They do not if a member of 0.10.0 still announces an older edition: runs keep that edition
+   * until the deployment is complete.
    */
   public static boolean isPending(ClusterCapabilities cluster, String type, int version) {
     return pendingEdition(cluster, type, version) != 0;

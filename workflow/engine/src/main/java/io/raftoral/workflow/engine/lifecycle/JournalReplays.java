@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.oldruns.OldRuns;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.ReplayResult;
@@ -142,7 +143,7 @@ public final class JournalReplays {
       if (info == null || head == null) {
         return new ReplayResult.Skipped();
       }
-      RunCode code = new RunCode(services, info, true);
+      RunCode code = new RunCode(services, OldRuns.SUPPORT, info, true);
       String missingCode = code.missingCodeMessage();
       if (missingCode != null) {
         return code.mayBeMissing()

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.workflow.engine.oldruns.OldRuns;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.replica.RunServices;
@@ -94,7 +95,12 @@ public final class QueryReplicas {
       cached =
           new Cached(
               new QueryReplica(
-                  services, info, new RunCode(services, info), sleeping, watchdog, position));
+                  services,
+                  info,
+                  new RunCode(services, OldRuns.SUPPORT, info),
+                  sleeping,
+                  watchdog,
+                  position));
     }
     cached.acquired = true;
     cached.usedSinceSweep = true;

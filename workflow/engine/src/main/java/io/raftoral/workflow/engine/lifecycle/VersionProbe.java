@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import io.raftoral.workflow.engine.oldruns.OldRuns;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.replica.ChangeListener;
 import io.raftoral.workflow.engine.replica.RunHost;
@@ -100,7 +101,7 @@ public final class VersionProbe {
                   probeServices,
                   info,
                   head,
-                  new RunCode(probeServices, info),
+                  new RunCode(probeServices, OldRuns.SUPPORT, info),
                   Epoch.NONE,
                   sleeping,
                   watchdog);

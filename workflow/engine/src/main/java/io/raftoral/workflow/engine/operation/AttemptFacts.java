@@ -40,7 +40,10 @@ record AttemptFacts(
     /** The verifier's result, or else the failure with a warning. */
     DOUBTFUL_FAILURE,
 
-    /** The failure with a warning. Before edition 3, most I/O errors are not verified. */
+    /**
+     * The failure with a warning. In stored runs without the step defaults, most I/O errors are not
+     * verified.
+     */
     REPORTED_FAILURE,
 
     /** The verifier's result, or else an unknown outcome. */

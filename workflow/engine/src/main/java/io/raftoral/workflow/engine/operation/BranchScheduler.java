@@ -8,10 +8,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the branches and handlers of a run. New code uses {@link CooperativeScheduler}. {@link
- * ThreadScheduler} remains for runs and programs of earlier releases.
+ * Runs the branches and handlers of a run. Every new run uses {@link CooperativeScheduler}; see
+ * {@link OldRunSupport} for stored runs.
  */
-interface BranchScheduler {
+public interface BranchScheduler {
   /**
    * Runs at least one branch, and returns all results for {@code ALL}, or else the deciding one.
    */

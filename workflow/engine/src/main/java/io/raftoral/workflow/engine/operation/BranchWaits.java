@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * branches, or an effect's retry. During any wait, signals and updates that have a handler are
  * handled in arrival order.
  */
-final class BranchWaits {
+public final class BranchWaits {
   /** The deadline of a wait without a timer. */
   static final long NO_TIMER = RunHead.NEVER;
 
@@ -47,7 +47,7 @@ final class BranchWaits {
    * its start time.
    */
   @FunctionalInterface
-  interface OperationFactory {
+  public interface OperationFactory {
     Operation create(Set<String> signals, long sinceMs);
   }
 
@@ -130,7 +130,7 @@ final class BranchWaits {
   }
 
   /** Handles the messages in the inbox, which precede a due timer. A cancellation stays pending. */
-  void handlePendingMessages() {
+  public void handlePendingMessages() {
     Branch.AwaitedEvent due =
         new Branch.AwaitedEvent() {
           @Override
@@ -225,7 +225,7 @@ final class BranchWaits {
   }
 
   /** Waits for an arbitrary event and returns its outcome. */
-  Outcome await(OperationFactory factory, Branch.AwaitedEvent event) {
+  public Outcome await(OperationFactory factory, Branch.AwaitedEvent event) {
     return Objects.requireNonNull(await(factory, "", Void.class, event, () -> false));
   }
 

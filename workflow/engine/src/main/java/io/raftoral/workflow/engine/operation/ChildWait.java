@@ -82,7 +82,7 @@ final class ChildWait implements Branch.AwaitedEvent {
             RunWarning.CODE,
             "a shielded branch that lost a race kept waiting for child \""
                 + id
-                + "\" to compensate; edition 3 ends that wait");
+                + "\" to compensate; new runs end that wait");
       }
     }
     deferredUntilMs = waitEndMs(context, cancelledMs);

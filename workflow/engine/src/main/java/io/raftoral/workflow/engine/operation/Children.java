@@ -78,8 +78,8 @@ final class Children {
   private final Set<String> usedSinceRestart = ConcurrentHashMap.newKeySet();
 
   /**
-   * In edition 2, the children with the default policy that each branch has started and not
-   * awaited, in order. Only the branch that holds the turn changes a set.
+   * The children with the default policy that each branch has started and not awaited, in order.
+   * Only the branch that holds the turn changes a set.
    */
   private final Map<BranchPath, Set<String>> openByBranch = new ConcurrentHashMap<>();
 
@@ -89,12 +89,12 @@ final class Children {
   private final Set<String> openInCleanup = new ConcurrentSkipListSet<>();
 
   /**
-   * The unawaited children that newer code has started in a run of an older edition. The applier
-   * cancels them at the run's end, but warns only runs of edition 3.
+   * The unawaited children of a stored run of an older edition. The applier cancels them at the
+   * run's end, but does not warn such a run.
    */
   private final Set<String> openInOlderRun = new ConcurrentSkipListSet<>();
 
-  /** In edition 3, the children with the default policy whose end the code has not received. */
+  /** The children with the default policy whose end the code has not received. */
   private final Map<String, Unawaited> unawaited = new ConcurrentHashMap<>();
 
   private enum Unawaited {

@@ -124,7 +124,7 @@ final class CooperativeFork<T extends @Nullable Object> {
           && !parent.cancellation().isOwnCancelPending()) {
         context.warn(
             RunWarning.CODE,
-            "a cancelled any threw the failure of its first branch; edition 3 throws the cancellation");
+            "a cancelled any threw the failure of its first branch; new runs throw the cancellation");
       }
       throw ForkJoin.toUnchecked(failure);
     }
@@ -177,7 +177,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (parent.cancellation().isShielded()) {
       context.warn(
           RunWarning.CODE,
-          "a shielded all started another item although its branch was cancelled; edition 3 starts none");
+          "a shielded all started another item although its branch was cancelled; new runs start none");
     }
     return true;
   }

@@ -459,7 +459,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
           "step "
               + options.name()
               + " was retried with a new idempotencyKey() after an attempt that may have succeeded; check that it did not take effect twice."
-              + " Send operationKey() until the runs from before edition 3 have ended");
+              + " Send operationKey() until the stored runs of editions 1 and 2 have ended");
     }
     String write =
         options.body() instanceof ExceptionRebuilder woven ? woven.unrecordedWrite() : null;

@@ -60,8 +60,8 @@ record EffectOptions<T extends @Nullable Object>(
     CALL,
 
     /**
-     * Edition 3 code in an older run. Older code may have begun the current attempt with its own
-     * key, so the attempt keeps that key, and passes it on if it fails.
+     * A stored run of an older edition, whose class opts in. Older code may have begun the current
+     * attempt with its own key, so the attempt keeps that key, and passes it on if it fails.
      */
     REMAINING_ATTEMPTS
   }

@@ -20,14 +20,15 @@ import org.jspecify.annotations.Nullable;
  * {@code all}, the first success for {@code any}, and the first result for {@code race}. The other
  * branches are then cancelled, and the parent continues only after all of them have ended.
  */
-record ForkJoin(BranchScheduler scheduler) {
+public record ForkJoin(BranchScheduler scheduler) {
   /** The maximum number of branches in one fork. */
   static final int MAX_BRANCHES = 10_000;
 
-  static final String LOST_RACE_REASON = "another branch was decisive";
-  static final String HANDLER_FAILED_REASON = "a signal's handler has failed in the branch above";
-  static final int NO_DECIDING_BRANCH = ThreadFork.NO_DECIDING_BRANCH;
-  static final Result DONE = new Result.Value("null".getBytes(StandardCharsets.UTF_8));
+  public static final String LOST_RACE_REASON = "another branch was decisive";
+  public static final String HANDLER_FAILED_REASON =
+      "a signal's handler has failed in the branch above";
+  public static final int NO_DECIDING_BRANCH = ThreadFork.NO_DECIDING_BRANCH;
+  public static final Result DONE = new Result.Value("null".getBytes(StandardCharsets.UTF_8));
 
   <T extends @Nullable Object> List<T> all(
       List<? extends Callable<? extends T>> branches, int maxConcurrency) {
@@ -51,7 +52,7 @@ record ForkJoin(BranchScheduler scheduler) {
     return scheduler.<T>fork(join, branches, MAX_BRANCHES).getFirst();
   }
 
-  static void checkBranchCount(int count) {
+  public static void checkBranchCount(int count) {
     if (count > MAX_BRANCHES) {
       throw new IllegalArgumentException(
           count
@@ -62,13 +63,13 @@ record ForkJoin(BranchScheduler scheduler) {
   }
 
   /** Replays or records the end of a branch. */
-  static void recordEnd(Branch branch, Result result) {
+  public static void recordEnd(Branch branch, Result result) {
     if (branch.journal().replayNext(new Operation.BranchEnd(result)) == null) {
       branch.journal().produce(new Outcome.BranchEnded(result));
     }
   }
 
-  static RuntimeException toUnchecked(@Nullable Throwable failure) {
+  public static RuntimeException toUnchecked(@Nullable Throwable failure) {
     return switch (failure) {
       case WorkflowCancelledException cancelled -> cancelled;
       case RuntimeException thrown -> thrown;
@@ -79,7 +80,7 @@ record ForkJoin(BranchScheduler scheduler) {
   }
 
   /** Warns if the failure of another branch has ended the retries of this branch's step. */
-  static void warnIfRetryAbandoned(Branch branch, Outcome.Join join) {
+  public static void warnIfRetryAbandoned(Branch branch, Outcome.Join join) {
     BranchSagas.FailedStep step = branch.sagas().failedStep();
     if (join == Outcome.Join.ALL
         && step != null

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * Runs each signal or update handler of a cooperative run in a branch of its own, which ends no
  * later than the branch that registered the handler.
  */
-final class HandlerBranches {
+public final class HandlerBranches {
   /** The name of the entry after which a run whose code has returned handles its inbox. */
-  static final String REMAINING_MESSAGES = "handle remaining messages";
+  public static final String REMAINING_MESSAGES = "handle remaining messages";
 
   private final RunContext context;
 
@@ -117,11 +117,11 @@ final class HandlerBranches {
 
   /**
    * Deals with an exception that has left a signal handler. It is reported, unless it interrupts
-   * the registering branch at once, as edition 1 code may intend.
+   * the registering branch at once, as in an edition 1 run.
    *
    * @return whether that branch has to rethrow it
    */
-  boolean onFailure(Branch registeringBranch, String signal, Throwable thrown) {
+  public boolean onFailure(Branch registeringBranch, String signal, Throwable thrown) {
     BranchScope scope = registeringBranch.scope();
     boolean continues = thrown instanceof ContinueAsNew;
     boolean isRethrown =
@@ -211,8 +211,8 @@ final class HandlerBranches {
   }
 
   /**
-   * Ends the handlers of a branch whose code has returned. An edition 2 run waits for them, except
-   * for those that await a condition which its code can no longer fulfil.
+   * Ends the handlers of a branch whose code has returned. The run waits for them, except for those
+   * that await a condition which its code can no longer fulfil.
    */
   private void finishHandlers(Branch branch, boolean isMain) {
     if (!hasOpenHandlers(branch)) {

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
  * Calls interceptors around application code. Interceptors cannot change the code's result, because
  * replicas must agree and the same interceptor may fail or be missing on another node.
  */
-final class Interception {
+public final class Interception {
   private static final Logger LOG = QueuedLog.of(Interception.class);
 
   private Interception() {}
@@ -28,7 +28,7 @@ final class Interception {
   }
 
   /** Runs the code of a branch inside the interceptors. */
-  static <T extends @Nullable Object> T runBranch(
+  public static <T extends @Nullable Object> T runBranch(
       RunEnvironment context, Callable<? extends T> code) throws Exception {
     if (context.services().config().interceptors().isEmpty()) {
       return code.call();

@@ -48,6 +48,7 @@ public final class RunCode implements RunProgram {
   private static final long ANNOUNCEMENT_POLL_MS = 250;
 
   private final RunServices services;
+  private final OldRunSupport oldRuns;
   private final RunInfo info;
 
   /** Null if the type is not registered on this node. */
@@ -69,8 +70,8 @@ public final class RunCode implements RunProgram {
 
   private final boolean isCheck;
 
-  public RunCode(RunServices services, RunInfo info) {
-    this(services, info, false);
+  public RunCode(RunServices services, OldRunSupport oldRuns, RunInfo info) {
+    this(services, oldRuns, info, false);
   }
 
   /**
@@ -79,9 +80,10 @@ public final class RunCode implements RunProgram {
    * @param isCheck whether the code runs for the replay check, which tests a new build against
    *     stored runs and validates their values more strictly than an owner does
    */
-  public RunCode(RunServices services, RunInfo info, boolean isCheck) {
+  public RunCode(RunServices services, OldRunSupport oldRuns, RunInfo info, boolean isCheck) {
     this.isCheck = isCheck;
     this.services = services;
+    this.oldRuns = oldRuns;
     this.info = info.withoutLargeInput();
     firstInput = info.hasInput() && !this.info.hasInput() ? info.input() : null;
     type = services.capabilities().types().find(info.type(), info.version());
@@ -141,7 +143,7 @@ public final class RunCode implements RunProgram {
 
   @Override
   public Execution newExecution(Incarnation incarnation, RunHost host) {
-    RunContext context = new RunContext(incarnation, host, services);
+    RunContext context = new RunContext(incarnation, host, services, oldRuns);
     return new Execution() {
       @Override
       public WorkflowContext context() {

@@ -17,6 +17,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.base.BulkCheckpoints;
 import io.raftoral.workflow.base.RecordedRule;
+import io.raftoral.workflow.engine.operation.OldRunSupport.StartMessages;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
@@ -88,12 +89,13 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   /** Created on first use. */
   private final AtomicReference<@Nullable Children> children = new AtomicReference<>();
 
-  public RunContext(Incarnation incarnation, RunHost host, RunServices services) {
+  public RunContext(
+      Incarnation incarnation, RunHost host, RunServices services, OldRunSupport oldRuns) {
     super(incarnation, host.info(), services);
-    scheduler = info.cooperative() ? new CooperativeScheduler(this) : new ThreadScheduler(this);
+    scheduler = info.cooperative() ? new CooperativeScheduler(this) : oldRuns.threadScheduler(this);
     signals = new SignalDispatcher(this);
     waits = new BranchWaits(this, signals);
-    startMessages = new StartMessages(this);
+    startMessages = info.hasStartMessage() ? oldRuns.startMessages(this) : StartMessages.NONE;
 
     counts = new RunCounts(info.origin().counts());
   }
@@ -616,7 +618,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     return scheduler;
   }
 
-  HandlerBranches handlers() {
+  public HandlerBranches handlers() {
     return handlers;
   }
 
@@ -624,7 +626,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     return lastTurn;
   }
 
-  SignalDispatcher signals() {
+  public SignalDispatcher signals() {
     return signals;
   }
 
@@ -633,7 +635,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     return counts;
   }
 
-  BranchWaits waits() {
+  public BranchWaits waits() {
     return waits;
   }
 
@@ -652,7 +654,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     return has(RecordedRule.STEP_DEFAULTS) || incarnation.host().code().declaresEdition();
   }
 
-  WorkLedger ledger() {
+  public WorkLedger ledger() {
     return incarnation.ledger();
   }
 

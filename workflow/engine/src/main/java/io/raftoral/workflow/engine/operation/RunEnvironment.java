@@ -64,7 +64,7 @@ abstract class RunEnvironment {
     return info.format();
   }
 
-  RunServices services() {
+  public RunServices services() {
     return services;
   }
 
@@ -72,7 +72,7 @@ abstract class RunEnvironment {
     return info.has(feature);
   }
 
-  RunInfo info() {
+  public RunInfo info() {
     return info;
   }
 
@@ -143,7 +143,7 @@ abstract class RunEnvironment {
     incarnation.warn(kind, message);
   }
 
-  Suspension suspension() {
+  public Suspension suspension() {
     return incarnation.host().code().suspension();
   }
 
@@ -188,7 +188,7 @@ abstract class RunEnvironment {
   }
 
   /** Converts an exception to the form that this run's journal stores. */
-  Result.Failure toFailure(Throwable thrown) {
+  public Result.Failure toFailure(Throwable thrown) {
     return Result.Failure.of(thrown);
   }
 

@@ -38,7 +38,7 @@ import org.slf4j.Logger;
  * branch of their own, otherwise on the waiting branch's thread. Their assignments follow in the
  * journal.
  */
-final class SignalDispatcher {
+public final class SignalDispatcher {
   private static final Logger LOG = QueuedLog.of(SignalDispatcher.class);
 
   private final RunContext context;
@@ -334,7 +334,7 @@ final class SignalDispatcher {
   }
 
   /** Returns whether handlers may run while the current branch waits. */
-  boolean canRunHandlers() {
+  public boolean canRunHandlers() {
     BranchScope scope = context.branch().scope();
     return scope.runningHandler == null && !scope.handledNames().isEmpty();
   }

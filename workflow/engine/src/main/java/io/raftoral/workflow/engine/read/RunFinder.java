@@ -389,7 +389,7 @@ public final class RunFinder {
       return activities;
     }
     String advice =
-        "the run is still open an hour after its cancellation; if its code swallows that, terminate it, and use edition 3 or, for a child, ParentClosePolicy.TERMINATE";
+        "the run is still open an hour after its cancellation; if its code swallows that, terminate it, and rethrow the cancellation or, for a child, use ParentClosePolicy.TERMINATE";
     RunActivity overdue =
         new RunActivity(
             "",

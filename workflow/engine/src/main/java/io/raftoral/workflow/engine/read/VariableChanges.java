@@ -98,7 +98,7 @@ public final class VariableChanges {
       throw RequestErrors.badRequest(
           "workflow \""
               + id
-              + "\" cannot be watched, because its run uses the THREADS scheduler: declare edition 3 for new runs, and query this one");
+              + "\" cannot be watched, because its stored run uses the THREADS scheduler: query it instead");
     }
     // A deletion between two reads can cause any failure, or look like the end of the values.
     try {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to the branch's thread unless noted otherwise.
  */
 public final class BranchCancellation {
-  /** How often cancelled code may catch its cancellation in edition 2. */
+  /** How often cancelled code may catch its cancellation. */
   private static final int MAX_REFUSALS = 100;
 
   private final Branch branch;
@@ -56,7 +56,7 @@ public final class BranchCancellation {
     this.branch = branch;
     this.host = host;
     this.parent = parent;
-    // In edition 2, a handler is not part of the cleanup during which its message arrives.
+    // A handler is not part of the cleanup during which its message arrives.
     BranchCancellation enclosing =
         isHandler && host.info().has(RecordedRule.UNSHIELDED_HANDLERS) ? null : parent;
     forkedInShield =
@@ -68,7 +68,7 @@ public final class BranchCancellation {
   WorkflowCancelledException deliver(String reason) {
     observedCancel = reason;
     BranchCancellation outermost = outermostUnlessOwnCancel();
-    // In edition 1, a forked branch may catch the cancellation and let the run continue.
+    // In an edition 1 run, a forked branch may catch the cancellation and let the run continue.
     if (outermost != null
         && (branch.scope().belongsToHandler()
             || host.info().has(RecordedRule.PERSISTENT_CANCELLATION))) {
@@ -169,8 +169,8 @@ public final class BranchCancellation {
   }
 
   /**
-   * In edition 2, throws the cancellation again instead of starting an unshielded step or wait.
-   * Replay needs no entry for that.
+   * Throws the cancellation again instead of starting an unshielded step or wait. Replay needs no
+   * entry for that.
    */
   public void refuseIfCancelled(Operation operation) {
     if (shieldDepth == 0
@@ -193,7 +193,7 @@ public final class BranchCancellation {
     }
   }
 
-  /** In edition 2, throws the cancellation that the code has received earlier, if there is one. */
+  /** Throws the cancellation that the code has received earlier, if there is one. */
   public void throwIfStillCancelled() {
     if (observedCancel != null && host.info().has(RecordedRule.PERSISTENT_CANCELLATION)) {
       branch.incarnation().checkAlive();
@@ -205,9 +205,9 @@ public final class BranchCancellation {
   }
 
   /**
-   * Called when the code of a branch or a saga body returns. In edition 2, work that a cancellation
-   * has cut short must not count as done. Only the main code and handlers may turn the cancellation
-   * into a result, and only if they have tried no further step.
+   * Called when the code of a branch or a saga body returns. Work that a cancellation has cut short
+   * must not count as done. Only the main code and handlers may turn the cancellation into a
+   * result, and only if they have tried no further step.
    */
   public void rethrowSwallowedCancel() {
     if (shieldDepth == 0

@@ -370,7 +370,7 @@ public final class BranchSagas {
     warnIncomplete(
         "was skipped, because "
             + cause
-            + " continued as new; undo its saga's steps by hand. Edition 3 compensates first");
+            + " continued as new; undo its saga's steps by hand. New runs compensate first");
   }
 
   private void warnIncomplete(String problem) {

@@ -33,12 +33,12 @@ public enum Cause {
 
   OPEN_CHILD(
       "was still open when its saga compensated or its race ended, so its steps may take effect afterwards;"
-          + " check their outcome. Use edition 3, and let the child end within 30 minutes of its cancellation"),
+          + " check their outcome. Let the child end within 30 minutes of its cancellation"),
 
   /** A child has ended with a doubt that it has neither reported nor passed on. */
   CHILD_IN_DOUBT(
       "has an unknown outcome, and may take effect after the saga's compensations;"
-          + " find it in the child's history, and check with its service. In edition 3, the child names the step itself"),
+          + " find it in the child's history, and check with its service"),
 
   // Stranded, or about to be.
 
@@ -76,7 +76,7 @@ public enum Cause {
   KEPT_BY_LOSER(
       Text.stranded(
           "was kept by a saga that ended before its branch lost a race",
-          "Use the COOPERATIVE scheduler, and move the code that follows the saga into it")),
+          "Move the code that follows the saga into it")),
 
   KEPT_BY_SIBLING(
       Text.stranded(
@@ -86,7 +86,7 @@ public enum Cause {
   KEPT_BY_SHIELD(
       Text.stranded(
           "was kept by a saga that ended with shielded code after its branch was cancelled",
-          "Edition 3 compensates such a saga")),
+          "New runs compensate such a saga")),
 
   /** A child has passed it on, with the text of its warning. */
   PASSED("");
@@ -116,7 +116,7 @@ public enum Cause {
 
     static final String VERIFY =
         "List definite failures in notOn or notExecutedOn, and add a verifier if it has none;"
-            + " older editions call that only after a lost reply. "
+            + " stored runs of editions 1 and 2 call that only after a lost reply. "
             + COMPENSATE;
 
     static String doubt(String problem, String remedy) {

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which event the owner of a cooperative run records first if several are due, as after an
  * outage. Messages come first, in arrival order, and timers fire in the order of their deadlines.
- * Otherwise a timeout could win against the signal that arrived in time. In edition 3, an event
- * does not wait for messages that arrive after it is due. Replay follows the journal, so this order
- * is not part of the format.
+ * Otherwise a timeout could win against the signal that arrived in time. An event does not wait for
+ * messages that arrive after it is due. Replay follows the journal, so this order is not part of
+ * the format.
  *
  * <p>An event wakes only the branch that is next, so its cost does not depend on how many wait.
  */

@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds what a branch's signal handlers have thrown, until that branch can rethrow it. From edition
- * 2, that is only ever a {@link ContinueAsNew}.
+ * Holds what a branch's signal handlers have thrown, until that branch can rethrow it. Except in an
+ * edition 1 run, that is only ever a {@link ContinueAsNew}.
  */
 public final class HandlerFailures {
   private final RunInfo run;
@@ -58,7 +58,7 @@ public final class HandlerFailures {
     return handlerFailure instanceof ContinueAsNew;
   }
 
-  /** In edition 3, throws a handler's continuation instead of starting further work. */
+  /** Throws a handler's continuation instead of starting further work. */
   public void throwIfPreempted() {
     if (hasPendingContinuation()
         && run.has(RecordedRule.CONTINUATIONS_COMPENSATE)

@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps handlers from changing state that the next run's input can no longer reflect.
  *
  * <p>{@code continueAsNew} fixes that input, but {@code finally} blocks and compensations still
- * run. In edition 3, the call therefore cancels the open handlers and <i>closes</i> the gate:
- * messages stay in the inbox, which the next run inherits. Two exceptions keep the run from
- * hanging:
+ * run. The call therefore cancels the open handlers and <i>closes</i> the gate: messages stay in
+ * the inbox, which the next run inherits. Two exceptions keep the run from hanging:
  *
  * <ul>
  *   <li>Handlers start while cleanup waits for a condition, which one of them may have to fulfil.
@@ -24,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *       whether an exception has replaced the continuation, and cleanup is expected to be shielded.
  * </ul>
  *
- * <p>In every edition, a handler that finishes after the input was fixed is reported. Replay
- * arrives at the same state, which only the holder of the turn changes. Any thread may read it.
+ * <p>A handler that finishes after the input was fixed is reported. Replay arrives at the same
+ * state, which only the holder of the turn changes. Any thread may read it.
  */
 public final class HandlerGate {
   /** Cleanup that sleeps this often is polling for a condition. */

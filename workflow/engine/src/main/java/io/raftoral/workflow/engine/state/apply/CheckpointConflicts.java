@@ -32,7 +32,7 @@ final class CheckpointConflicts {
       StateWriter writer, OpenRun run, Command.Checkpoint checkpoint, Outcome last) {
     return switch (last) {
       case Outcome.Ended _ -> withoutLastTurn(run, checkpoint);
-      // An edition 2 sender waits for this outcome, so nothing follows it.
+      // The sender waits for this outcome, so nothing follows it.
       case Outcome.MessageSent sent
           when run.info.has(RecordedRule.CONFIRMED_SENDS) && isUndeliverable(writer, sent) -> {
         List<ByteString> outcomes = new ArrayList<>(checkpoint.outcomes());

@@ -140,8 +140,8 @@ public final class Signals {
   }
 
   /**
-   * Like {@link #classifyDuplicate}, but older editions only warn about the differences that the
-   * redeliveries of released programs may have (decision 0014).
+   * Like {@link #classifyDuplicate}, but runs of older editions only warn about the differences
+   * that the redeliveries of released programs may have (decision 0014).
    */
   Applied.RequestStatus classifyMessage(
       RunInfo info, String requestId, String name, byte[] value, RequestFingerprint fingerprint) {
@@ -169,7 +169,7 @@ public final class Signals {
     return Applied.RequestStatus.KNOWN;
   }
 
-  /** Older editions promise not to compare encrypted values, or the content of long ones. */
+  /** Runs of older editions do not compare encrypted values, or the content of long ones. */
   private static boolean ignoresContent(RunInfo info, String name, byte[] value) {
     return !info.has(RecordedRule.STRICT_REDELIVERIES)
         && RequestFingerprint.summaryIgnores(value)
@@ -267,7 +267,7 @@ public final class Signals {
     writer.events.add(new Applied.RequestHandled(s.workflowId(), s.requestId(), status));
   }
 
-  /** Edition 3 would deliver such a message, which is probably a loop's next one. */
+  /** A new run would deliver such a message, which is probably a loop's next one. */
   private void warnIfOnlyKnownThroughReuse(RunInfo info, Command.Signal s) {
     Lineage lineage = info.lineage();
     if (FormatFeature.FORGETFUL_CONTINUATIONS.isIn(writer.meta.format())
@@ -329,7 +329,7 @@ public final class Signals {
                 + message.workflowId()
                 + "\" ended before signal "
                 + message.signal()
-                + " arrived; in edition 2, the sender gets an exception");
+                + " arrived; in a new run, the sender gets an exception");
       }
       return;
     }

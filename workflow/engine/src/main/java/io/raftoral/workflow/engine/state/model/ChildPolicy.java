@@ -10,15 +10,14 @@ public enum ChildPolicy {
   REQUEST_CANCEL,
   ABANDON,
   /**
-   * The default since format 5. The child is cancelled together with its parent, and when the
-   * parent fails or times out. Any other end terminates it, unless it has been cancelled and may be
-   * compensating.
+   * The default that stored runs of editions 1 and 2 have recorded. The child is cancelled together
+   * with its parent, and when the parent fails or times out. Any other end terminates it, unless it
+   * has been cancelled and may be compensating.
    */
   CANCEL_WITH_PARENT,
   /**
-   * The default in edition 3, and for a child that a forked branch starts. Like {@link
-   * #CANCEL_WITH_PARENT}, but the child is also cancelled, rather than terminated, when its parent
-   * completes.
+   * The default. Like {@link #CANCEL_WITH_PARENT}, but the child is also cancelled, rather than
+   * terminated, when its parent completes.
    */
   CANCEL_WITH_PARENT_OR_AT_END;
 

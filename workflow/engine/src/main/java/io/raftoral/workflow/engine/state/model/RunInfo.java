@@ -503,7 +503,10 @@ public record RunInfo(
                     && isSinceRestartSource(child.lineage().first(), childFormat)));
   }
 
-  /** Edition 2 also counts the sources of earlier restarts, which may have been deleted. */
+  /**
+   * Except in an edition 1 run, also counts the sources of earlier restarts, which may have been
+   * deleted.
+   */
   private boolean isSinceRestartSource(long other, int childFormat) {
     boolean spansRestarts =
         FormatFeature.CHILDREN_OF_DELETED_RESTARTS.isIn(childFormat)

@@ -16,7 +16,7 @@ import java.util.Set;
 public enum TypeTrait {
   COOPERATIVE,
 
-  /** The code declares edition 2 or a later one. */
+  /** Edition 2 or a later one. This release announces all traits for every type. */
   EDITION_2,
   EDITION_3;
 

@@ -810,7 +810,7 @@ public sealed class StateReader permits StateWriter {
 
   /**
    * Whether {@code child} was started by the run from which {@code parent} was restarted, so that
-   * the parent may adopt or replace it. Edition 2 follows repeated restarts.
+   * the parent may adopt or replace it. Except in an edition 1 run, that follows repeated restarts.
    */
   public boolean isChildFromBeforeRestart(RunInfo parent, RunInfo child) {
     RunInfo run = parent;

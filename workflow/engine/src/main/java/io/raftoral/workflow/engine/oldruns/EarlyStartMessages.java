@@ -1,9 +1,12 @@
-package io.raftoral.workflow.engine.operation;
+package io.raftoral.workflow.engine.oldruns;
 
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
+import io.raftoral.workflow.engine.operation.HandlerBranches;
+import io.raftoral.workflow.engine.operation.OldRunSupport;
+import io.raftoral.workflow.engine.operation.RunContext;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -21,20 +24,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles the signals and updates that were sent together with a run's start. Their handlers run at
  * the end of the workflow's {@link Initialization}, before the rest of its code, if that is safe.
- * This applies only to edition 1; edition 2 handles them at the first step or wait.
+ * Only edition 1 runs do so; others handle them at the first step or wait.
  *
  * <p>A deployment can change the result of that analysis, so a run records the step. For older
  * runs, and if the step no longer exists, the journal shows the position. The analysis then only
  * chooses among the steps at that position, which record nothing.
  */
-final class StartMessages {
+final class EarlyStartMessages implements OldRunSupport.StartMessages {
   private static final String DECISION = "handle messages first";
 
   /** How many entries are searched for the end of the early handling. */
   private static final int MAX_SEARCHED = 1_024;
 
   private final RunContext context;
-  private volatile boolean undecided;
+  private volatile boolean undecided = true;
 
   /** The step after which the messages are handled; null unless that is still to come. */
   private volatile @Nullable String pendingStep;
@@ -48,9 +51,8 @@ final class StartMessages {
   /** The steps without an entry that should precede those messages, and have not occurred yet. */
   private Set<String> expectedSteps = Set.of();
 
-  StartMessages(RunContext context) {
+  EarlyStartMessages(RunContext context) {
     this.context = context;
-    undecided = context.info().hasStartMessage();
   }
 
   /**
@@ -58,7 +60,8 @@ final class StartMessages {
    * recorded in the journal, so that neither a failover nor a deployment changes the positions of
    * later effects, and with them their idempotency keys.
    */
-  void decide() {
+  @Override
+  public void decide() {
     if (!undecided) {
       return;
     }
@@ -81,7 +84,7 @@ final class StartMessages {
             run,
             "handles its start message before it reads "
                 + initialization.readAfterMessages()
-                + ". If it then awaits the change that this message makes, it waits forever: declare edition = 3");
+                + ". If it then awaits the change that this message makes, it waits forever: restart it from the beginning");
       }
     } else if (initialization.earlyRead() != null) {
       types.warnOnce(
@@ -165,7 +168,8 @@ final class StartMessages {
     return Collections.emptyNavigableMap();
   }
 
-  void onStep(Initialization.End kind, String name) {
+  @Override
+  public void onStep(Initialization.End kind, String name) {
     if (pendingStep != null && !context.branch().scope().isNested()) {
       String step = step(kind, name);
       expectedSteps.remove(step);
@@ -178,7 +182,8 @@ final class StartMessages {
   }
 
   /** Called before an operation, which cannot precede messages that the journal has next. */
-  void beforeOperation() {
+  @Override
+  public void beforeOperation() {
     if (pendingStep != null && areRecordedNext()) {
       handle();
     }
@@ -201,7 +206,8 @@ final class StartMessages {
    * Called when the code reaches a wait, side effect or fork. This ends the initialization, even if
    * the code has skipped its last step.
    */
-  void onYield() {
+  @Override
+  public void onYield() {
     if (undecided || pendingStep != null) {
       beforeOperation();
       undecided = false;

@@ -1,7 +1,11 @@
-package io.raftoral.workflow.engine.operation;
+package io.raftoral.workflow.engine.oldruns;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.base.RecordedRule;
+import io.raftoral.workflow.engine.operation.BranchScheduler;
+import io.raftoral.workflow.engine.operation.ForkJoin;
+import io.raftoral.workflow.engine.operation.Interception;
+import io.raftoral.workflow.engine.operation.RunContext;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -194,7 +198,8 @@ final class ThreadScheduler implements BranchScheduler {
     fork.awaitEnd();
     if (Invariants.ENABLED) {
       context
-          .incarnation
+          .branch()
+          .incarnation()
           .host()
           .checkInvariant(fork.areAllFinished(), "a join follows all its branches");
     }
