@@ -42,20 +42,17 @@ class LearningPathTest {
   void onlyItsReferencePageUsesThePlainApi() throws IOException {
     assertThat(
             pagesWith(
-                "WorkflowType<|WorkflowHandle|withEdition|\\bcontext\\.(?!time|sequence)[a-z]\\w*\\(|ctx\\.(sideEffect|replicated)"))
+                "WorkflowType<|WorkflowHandle|\\bcontext\\.(?!time|sequence)[a-z]\\w*\\(|ctx\\.(sideEffect|replicated)"))
         .containsExactly("plain-api.md");
   }
 
   @Test
-  void onlyItsReferencePageDescribesOlderEditions() throws IOException {
+  void onlyTheUpgradePageDescribesEditions() throws IOException {
     // Other pages may have a link to it.
-    assertThat(pagesWith("(?<!\\[)[Ee]dition (= )?[12]|\\bTHREADS\\b|scheduling = "))
+    assertThat(
+            pagesWith(
+                "(?i)\\bedition(?!-1\\.md|s\\]\\(edition-1)|(?-i:\\bTHREADS\\b)|scheduling = "))
         .containsExactly("edition-1.md");
-  }
-
-  @Test
-  void everyWorkflowClassInTheManualDeclaresEditionThree() throws IOException {
-    assertThat(pagesWith("(?m)^ *@DistributedWorkflow(?!\\([^)]*edition = 3)")).isEmpty();
   }
 
   private static List<String> path() throws IOException {
