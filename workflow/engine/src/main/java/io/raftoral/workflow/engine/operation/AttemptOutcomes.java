@@ -14,7 +14,6 @@ import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.operation.AttemptFacts.Body;
 import io.raftoral.workflow.engine.operation.AttemptFacts.Verdict;
-import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.owners.EffectStats;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Cause;
@@ -336,8 +335,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     return new Outcome.EffectDone(
         options.name(),
         attempt.number,
-        options.keyScope() == KeyScope.REMAINING_ATTEMPTS
-                && result instanceof Result.Failure failure
+        attempt.passesKeyOn() && result instanceof Result.Failure failure
             ? RetryRules.mark(failure, RetryRules.KEEPS_KEY, "")
             : result,
         fingerprints == null ? ArgumentFingerprints.UNKNOWN : fingerprints.prints(),

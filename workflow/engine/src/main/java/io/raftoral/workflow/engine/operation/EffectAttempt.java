@@ -469,6 +469,14 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     return outcome;
   }
 
+  /**
+   * Whether the next attempt of a stored run has to reuse this one's key. A call that has begun to
+   * do so continues, even if a deployment has removed the class's opt-in.
+   */
+  boolean passesKeyOn() {
+    return options.keyScope() == KeyScope.REMAINING_ATTEMPTS || keyPosition != position;
+  }
+
   /** Notes that this attempt has just failed, and may have taken effect nevertheless. */
   void markDoubtful(FailureFacts facts) {
     if (mayHaveRunEarlier || !facts.isDefinite()) {
