@@ -3,6 +3,7 @@ package io.raftoral.workflow.node;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.DefaultRetries;
+import io.raftoral.workflow.base.LibraryCode;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
@@ -25,7 +26,7 @@ final class RetryUpgradeCheck {
   private final WorkflowEngine engine;
   private final String node;
 
-  /** The types whose code does not acknowledge the upgrade. */
+  /** The application's types that do not acknowledge the upgrade. */
   private final List<WorkflowType<?, ?>> types;
 
   RetryUpgradeCheck(WorkflowEngine engine, String node, List<WorkflowType<?, ?>> registered) {
@@ -35,6 +36,7 @@ final class RetryUpgradeCheck {
         registered.stream()
             .filter(_ -> !engine.isStandby())
             .filter(type -> !type.declaresEdition() && !type.acceptsDefaultRetries())
+            .filter(type -> !(type.code() instanceof LibraryCode))
             .filter(type -> type.oldRules().equals(OldRules.NONE))
             .toList();
   }

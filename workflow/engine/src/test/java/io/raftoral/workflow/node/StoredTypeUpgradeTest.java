@@ -12,6 +12,8 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
@@ -107,6 +109,18 @@ class StoredTypeUpgradeTest {
   void aNewClusterNeverSeesTheCheck() {
     assertThat(editionOfNewRun("first", PLAIN)).isEqualTo(3);
     assertThat(editionOfNewRun("second", PLAIN)).isEqualTo(3);
+  }
+
+  @Test
+  void aJobNeedsNoAcknowledgement() {
+    WorkflowType<?, ?> job =
+        TaskType.of("resize", String.class, String.class).withRetry(RetryPolicy.NONE).asJob();
+    for (WorkflowType<?, ?> type : List.of(job.withOldRules(OldRules.EDITION_1), job)) {
+      try (RaftoralNode node = node("n1", PLAIN).register(type).start()) {
+        assertThat(editionOfNewRun(node.client(), "with-" + type.oldRules().edition()))
+            .isEqualTo(3);
+      }
+    }
   }
 
   @Test
