@@ -3,8 +3,10 @@ package io.raftoral.architecture;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -55,6 +57,18 @@ class PackageLayeringTest {
               ENGINE_LAYERS.subList(layer + 1, ENGINE_LAYERS.size()).toArray(String[]::new))
           .check(workflow);
     }
+  }
+
+  @Test
+  void onlyTheReplicatedStateKnowsHowOldEntriesAreApplied() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.raftoral.workflow.engine.state..")
+        .should()
+        .dependOnClassesThat()
+        .belongToAnyOf(OldLogRule.class)
+        .check(ProductionClasses.ALL);
+    assertThat(OldLogRule.values()).as("the table is frozen").hasSize(38);
   }
 
   @Test

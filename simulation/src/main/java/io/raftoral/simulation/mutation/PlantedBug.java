@@ -575,9 +575,9 @@ public enum PlantedBug {
       "code that catches its cancellation can start further steps",
       Profile.WAKEUPS,
       new Skips(Names.REPLICA + "BranchCancellation", "refuseIfCancelled")),
-  STARTS_BEFORE_ANNOUNCEMENT(
-      "a run that starts before its type is announced gets the rules of an older release",
-      new Returns(Names.CLUSTER + "EditionRollout", "pendingEdition", 0)),
+  EXECUTES_BEFORE_UPGRADE(
+      "a cluster executes workflows before its format has been raised",
+      new Returns(Names.CLUSTER + "ClusterCapabilities", "awaitsUpgrade", 0)),
   RETRIES_CHANGE_KEYS(
       "each retry of an at-least-once step gets a new idempotency key",
       new BranchForced(Names.OPERATION + "EffectCall", "keyScope", 0, true)),

@@ -25,7 +25,6 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,7 +207,7 @@ public final class ReferenceState implements ReferenceModel {
         meta.withApplied(
             new SnapshotMetadata(entry.index(), entry.term(), meta.applied().confState()));
     long digest = current.table.digest() - hash(meta) + hash(real);
-    if (FormatFeature.LOG_CHECKSUM.isIn(meta.format())) {
+    if (meta.hasLogChecksum()) {
       checksum = checksum.append(entry);
       digest += hash(checksum) - hash(current.applier.checksum());
     }

@@ -254,7 +254,7 @@ final class RollingUpgrade {
       if (IntStream.rangeClosed(1, cluster.nodes()).anyMatch(cluster::isRetired)) {
         // As a production node does. Starts would otherwise wait for a member that was lost
         // before it announced its format.
-        var _ = engine.raiseFormatIfNew();
+        engine.raiseFormatIfNew();
       }
       return;
     }

@@ -233,6 +233,12 @@ public enum RecordedRule {
   /** A message with a known request ID is refused wherever it is seen to differ. */
   STRICT_REDELIVERIES(Scope.EDITION, 3),
 
+  /** A restart adopts a child of this format if it has continued as new, and no other lineage's. */
+  EXACT_CHILDREN(Scope.RUN, 9),
+
+  /** A restart adopts a child of this format even if the runs in between are deleted. */
+  CHILDREN_OF_DELETED_RESTARTS(Scope.RUN, 10),
+
   /** The run is only ever in the time-ordered expiry index, which may list its keys. */
   EXPIRY_MANIFEST(Scope.RUN, 5),
 

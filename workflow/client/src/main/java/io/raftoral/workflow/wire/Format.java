@@ -51,5 +51,12 @@ public final class Format {
   /** The newest format that this release supports. */
   public static final int NEWEST = TENTH;
 
+  /**
+   * The oldest format in which anything executes. Below it, a node replicates, applies its log, and
+   * serves status, membership and backups, until every member has started with a newer release.
+   * Only the applier therefore needs to know older formats.
+   */
+  public static final int EXECUTABLE = TENTH;
+
   private Format() {}
 }

@@ -9,7 +9,6 @@ import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.HexFormat;
 import java.util.List;
@@ -23,11 +22,15 @@ import java.util.function.BooleanSupplier;
 final class FormatUpgrader implements ProposalListener {
   private static final long RETRY_MS = 100;
 
+  /** How long a new cluster waits for initial members that are down. */
+  private static final long DOWN_MEMBER_TIMEOUT_MS = 1_000;
+
   private final EngineRuntime runtime;
   private final Proposer proposer;
   private final ClusterCapabilities capabilities;
   private final GroupClock clock;
   private final BooleanSupplier needsRestoreId;
+  private final BooleanSupplier hasRuns;
 
   /** The last format that was proposed and not rejected. Members may announce a newer one later. */
   @GuardedBy("this")
@@ -38,7 +41,9 @@ final class FormatUpgrader implements ProposalListener {
       Proposer proposer,
       ClusterCapabilities capabilities,
       GroupClock clock,
-      BooleanSupplier needsRestoreId) {
+      BooleanSupplier needsRestoreId,
+      BooleanSupplier hasRuns) {
+    this.hasRuns = hasRuns;
     this.needsRestoreId = needsRestoreId;
     this.runtime = runtime;
     this.proposer = proposer;
@@ -47,22 +52,36 @@ final class FormatUpgrader implements ProposalListener {
   }
 
   /**
-   * Called when this node becomes the active leader. A proposal from an earlier term may have been
-   * lost.
+   * Called when this node becomes the active leader, or the upgrader. A proposal from an earlier
+   * term may have been lost.
    */
   void onActivated() {
     synchronized (this) {
       proposedFormat = 0;
     }
     maybeRaise();
+    awaitDownMembers();
+  }
+
+  /** A member that is up is awaited without a limit, because a slow disk can delay it. */
+  private void awaitDownMembers() {
+    if (proposer.isUpgrader() && !hasRuns.getAsBoolean()) {
+      runtime.schedule(
+          DOWN_MEMBER_TIMEOUT_MS,
+          () -> {
+            if (!capabilities.expectsAnnouncement()) {
+              raiseIfNew();
+            }
+            awaitDownMembers();
+          });
+    }
   }
 
   /** Proposes a newer format if every member has announced it, and a missing restore ID. */
   void maybeRaise() {
     raise(capabilities.announcedFormat());
-    if (proposer.isLeader()
-        && FormatFeature.RECOVERY.isIn(capabilities.format())
-        && needsRestoreId.getAsBoolean()) {
+    if (proposer.isLeader() && needsRestoreId.getAsBoolean()) {
+
       String id = HexFormat.of().toHexDigits(runtime.randomLong());
       var assign = new Request.ChangeRecovery(Request.ChangeRecovery.Kind.ASSIGN_ID, List.of(), id);
       proposer.propose(new Command.ChangeRecovery(clock.nowMs(), assign), this);
@@ -70,15 +89,17 @@ final class FormatUpgrader implements ProposalListener {
   }
 
   /**
-   * Like {@link #maybeRaise}, but ignores members that have never been up. They must first start
-   * with a release that supports the format.
+   * Like {@link #maybeRaise}, but a group without runs ignores the members that have never been up.
+   * They must first start with a release that supports the format.
    */
-  void maybeRaiseIgnoringUnseenMembers() {
-    raise(capabilities.formatOfSeenMembers());
+  void raiseIfNew() {
+    if (!hasRuns.getAsBoolean()) {
+      raise(capabilities.formatOfSeenMembers());
+    }
   }
 
   private void raise(int announced) {
-    if (announced <= capabilities.format() || !proposer.isLeader()) {
+    if (announced <= capabilities.format() || !(proposer.isLeader() || proposer.isUpgrader())) {
       return;
     }
     synchronized (this) {

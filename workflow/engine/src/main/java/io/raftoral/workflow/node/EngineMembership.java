@@ -6,7 +6,6 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +43,7 @@ record EngineMembership(WorkflowEngine engine) implements ReplicatedMembership {
 
   @Override
   public boolean supportsMovesAndReuse() {
-    return FormatFeature.MEMBER_MOVES.isIn(engine.views().format());
+    return true;
   }
 
   @Override

@@ -15,7 +15,6 @@ import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import java.util.Set;
@@ -36,29 +35,17 @@ final class EngineReplica extends AbstractEngineReplica {
 
   private static final long REPLAY_CHECK_NANOS = 20_000_000;
 
-  /** How long the first workflow starts in a new cluster wait for members that are down. */
-  private static final long DOWN_MEMBER_TIMEOUT_MS = 1_000;
-
   /**
-   * How long those starts wait for the initial slot assignment. Cold JVMs may need more than a
-   * second.
+   * How long the first starts in a new cluster wait for the initial slot assignment. Cold JVMs may
+   * need more than a second.
    */
   private static final long SLOT_ASSIGNMENT_TIMEOUT_MS = 3_000;
-
-  /**
-   * How long those starts wait for the announcements of members that are up, which a slow disk can
-   * delay.
-   */
-  private static final long ANNOUNCEMENT_TIMEOUT_MS = 30_000;
 
   /**
    * Log output that stalls this long causes a status warning, because it cannot be reported in the
    * log.
    */
   private static final long LOG_STALL_WARNING_SECONDS = 5;
-
-  /** When the first workflow start was requested in a new cluster. */
-  private volatile long firstStartNanos;
 
   /** Whether workflow starts are no longer delayed. */
   private volatile boolean startsAdmitted;
@@ -117,15 +104,7 @@ final class EngineReplica extends AbstractEngineReplica {
   @Override
   public @Nullable CompletableFuture<Answer> execute(Request.Command command, boolean caughtUp) {
     if (command instanceof Request.ChangeMember change) {
-      boolean changesDrain =
-          change.kind() == Request.ChangeMember.Kind.DRAIN
-              || change.kind() == Request.ChangeMember.Kind.UNDRAIN;
-      if (changesDrain && !FormatFeature.SLOW_NODES.isIn(engine.views().format())) {
-        return CompletableFuture.failedFuture(
-            new RefusedException(
-                RefusedException.Code.UNAVAILABLE,
-                change.shown() + " needs every member to run release 0.7.0 or later"));
-      }
+
       return MembershipRequests.execute(changes, change);
     }
     if (command instanceof Request.ChangeSchedule
@@ -135,7 +114,8 @@ final class EngineReplica extends AbstractEngineReplica {
       // it.
       return null;
     }
-    RefusedException refusal = canStartRuns(command) ? checkBootstrapComplete() : null;
+    RefusedException refusal =
+        canStartRuns(command) && !startsAdmitted ? checkSlotsAssigned() : null;
     if (refusal == null && canStartRuns(command) && !isAnnounced()) {
       // A run that started now would miss this process's workflow versions and version markers.
       refusal =
@@ -155,33 +135,6 @@ final class EngineReplica extends AbstractEngineReplica {
         || command instanceof Request.StartAgain
         || command instanceof Request.CreateSchedule
         || command instanceof Request.PutQueue;
-  }
-
-  /**
-   * Delays the first starts in a new cluster until its members have announced their releases. A run
-   * keeps the format in which it starts, and a client may be faster than the last member. Members
-   * that stay down are assumed to run the same release as the others.
-   *
-   * @return a retryable rejection, or null if runs may start
-   */
-  private @Nullable RefusedException checkBootstrapComplete() {
-    if (startsAdmitted || !engine.views().mayRaiseFormat()) {
-      return startsAdmitted ? null : checkSlotsAssigned();
-    }
-    long now = System.nanoTime();
-    if (firstStartNanos == 0) {
-      firstStartNanos = now;
-    }
-    boolean allUp = engine.views().unannouncedMembers().stream().allMatch(this::isUp);
-    long waitedMs = TimeUnit.NANOSECONDS.toMillis(now - firstStartNanos);
-    boolean downMembersTimedOut = !allUp && waitedMs > DOWN_MEMBER_TIMEOUT_MS;
-    if (waitedMs > ANNOUNCEMENT_TIMEOUT_MS || downMembersTimedOut && !engine.raiseFormatIfNew()) {
-      startsAdmitted = true;
-      return null;
-    }
-    return new RefusedException(
-        RefusedException.Code.UNAVAILABLE,
-        "the cluster is new, and not all members have announced their release yet; try again");
   }
 
   /**

@@ -10,7 +10,6 @@ import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import java.util.Objects;
@@ -85,15 +84,7 @@ final class SharedStore extends ProtocolRelay {
 
   @Override
   public boolean replacesStore() {
-    return settings.payloadStore() == null
-        ? limits() != null
-        : !verified && canVerify() && !isSoleVoter();
-  }
-
-  /** Also true on a node that has just started, and knows of no member with an older release. */
-  private boolean canVerify() {
-    return FormatFeature.STORE_VERIFICATION.isIn(engine.get().views().format())
-        || engine.get().views().mayRaiseFormat();
+    return settings.payloadStore() == null ? limits() != null : !verified && !isSoleVoter();
   }
 
   private boolean isSoleVoter() {

@@ -131,7 +131,6 @@ class FormatTest {
     cluster.announce(1);
     cluster.announce(2);
     assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
-    assertThat(cluster.engine(1).views().mayRaiseFormat()).isTrue();
   }
 
   @Test
@@ -139,7 +138,7 @@ class FormatTest {
     TestCluster cluster = cluster();
     cluster.announce(1);
     cluster.announce(2);
-    assertThat(cluster.engine(1).raiseFormatIfNew()).isTrue();
+    cluster.engine(1).raiseFormatIfNew();
     cluster.settle();
     assertThat(List.of(format(cluster, 1), format(cluster, 2))).containsOnly(Format.NEWEST);
   }
@@ -149,7 +148,7 @@ class FormatTest {
     TestCluster cluster = cluster(2);
     cluster.announce(1);
     cluster.announce(2);
-    assertThat(cluster.engine(1).raiseFormatIfNew()).isTrue();
+    cluster.engine(1).raiseFormatIfNew();
     cluster.settle();
     assertThat(format(cluster, 1)).isEqualTo(PREVIOUS);
   }
@@ -162,15 +161,9 @@ class FormatTest {
     Command stored = new Command.Start(0, "o-1", "w", 1, Scenarios.json("\"once\""));
     cluster.append(1, CommandCodec.encode(stored), ProposalListener.IGNORE);
     cluster.settle();
-    assertThat(cluster.engine(1).raiseFormatIfNew()).isFalse();
+    cluster.engine(1).raiseFormatIfNew();
+    cluster.settle();
     assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
-  }
-
-  @Test
-  void anOldMemberThatBlocksAFormatUpgradeIsReported() {
-    TestCluster cluster = cluster(3);
-    cluster.announceAll();
-    assertThat(cluster.engine(1).views().mayRaiseFormat()).isFalse();
   }
 
   @Test
@@ -298,7 +291,7 @@ class FormatTest {
             () -> capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run"))
         .isInstanceOf(RefusedException.class)
         .hasMessage(
-            "a start that replaces an ended run needs every member of the cluster to run a newer release, which is missing on"
+            "a start that replaces an ended run has to wait until every member has started with this release: start or remove"
                 + " member 2 (not started yet), n3");
     capabilities.setFormat(Format.NEWEST);
     capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run");

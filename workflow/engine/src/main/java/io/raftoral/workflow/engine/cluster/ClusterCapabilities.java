@@ -9,8 +9,8 @@ import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.time.Duration;
@@ -185,8 +185,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   public boolean hasUnregisteredExporter() {
     List<String> announced =
         ExportProgress.announcedBy(nodes.values().stream().filter(node -> isMember(node.node())));
-    return !announced.containsAll(localExporters)
-        || !FormatFeature.EXPORTERS.isIn(format) && !announced.isEmpty();
+    return !announced.containsAll(localExporters);
   }
 
   /** Whether the applier has deferred work, or the replicas have yet to learn its results. */
@@ -221,9 +220,17 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /** The group's format. */
-  @Override
   public int format() {
     return format;
+  }
+
+  /**
+   * Whether the format is below {@link Format#EXECUTABLE}, as in a new cluster or after an upgrade
+   * from an old release. The node then executes nothing.
+   */
+  @Override
+  public boolean awaitsUpgrade() {
+    return format < Format.EXECUTABLE;
   }
 
   /** The newest format that every member has announced. */
@@ -247,21 +254,9 @@ public final class ClusterCapabilities implements Ownership.Policy {
         .orElse(Format.FIRST);
   }
 
-  /**
-   * Returns whether the format is older than this release's and no member's announcement prevents
-   * raising it.
-   */
-  public boolean mayRaiseFormat() {
-    Map<Long, NodeTypes> announced = nodes;
-    return format < Format.NEWEST
-        && membersWithStandbys.stream()
-            .map(announced::get)
-            .allMatch(node -> node == null || node.format() > format);
-  }
-
   @Override
   public boolean isEveryNodeEnabled() {
-    return FormatFeature.OWNERS.isIn(format) && allMembersWantSharing();
+    return !awaitsUpgrade() && allMembersWantSharing();
   }
 
   /**
@@ -280,8 +275,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
                 node ->
                     node == null
                         ? owners.isInEffect()
-                        : FormatFeature.OWNERS.isIn(node.format())
-                            && node.announcement().has(Announcement.Flag.OWNERS));
+                        : node.announcement().has(Announcement.Flag.OWNERS));
   }
 
   /** Returns whether every node should own a share of the slots but some have none yet. */
@@ -326,18 +320,14 @@ public final class ClusterCapabilities implements Ownership.Policy {
             .map(NodeTypes::node)
             .filter(configuration.learners()::contains)
             .collect(Collectors.toUnmodifiableSet());
-    members =
-        membersWithStandbys.stream()
-            .filter(id -> !standbys.contains(id) || !FormatFeature.RECOVERY.isIn(format))
-            .toList();
+    members = membersWithStandbys.stream().filter(id -> !standbys.contains(id)).toList();
     List<NodeTypes> ofMembers =
         nodes.values().stream().filter(node -> isMember(node.node())).toList();
     limitedTypes = TypePlacement.limitedTypes(ofMembers);
     settings.update(ofMembers);
     avoidanceAgreed =
-        FormatFeature.SLOW_NODES.isIn(format)
-            && ofMembers.stream()
-                .allMatch(node -> node.announcement().has(Announcement.Flag.AVOID_SLOW_NODES));
+        ofMembers.stream()
+            .allMatch(node -> node.announcement().has(Announcement.Flag.AVOID_SLOW_NODES));
   }
 
   /** Returns the problem message for a run that has no owner because no node can run its type. */
@@ -395,10 +385,32 @@ public final class ClusterCapabilities implements Ownership.Policy {
             .anyMatch(node -> node != null && node.types().contains(type));
   }
 
-  /** Returns the members that have never announced what they can run. */
-  public List<Long> unannouncedMembers() {
+  /** Whether a member has never announced anything, although it is up and so is about to. */
+  public boolean expectsAnnouncement() {
     Map<Long, NodeTypes> announced = nodes;
-    return members.stream().filter(member -> !announced.containsKey(member)).toList();
+    return membersWithStandbys.stream()
+        .anyMatch(member -> !announced.containsKey(member) && reachable.test(member));
+  }
+
+  /**
+   * Whether starts of a local type have to wait, because no member has announced it. The applier
+   * takes a run's rules from the announcements, and would otherwise give it the oldest.
+   */
+  public boolean awaitsAnnouncement(String type, int version) {
+    return types.find(type, version) != null
+        && membersWith(new TypeVersion(type, version)).isEmpty();
+  }
+
+  /** Returns the edition of new runs, which is older while a member of 0.10.0 announces that. */
+  public int editionOfNewRuns(WorkflowType<?, ?> type) {
+    TypeVersion key = new TypeVersion(type.name(), type.version());
+    return TypeTrait.agreedEditions(membersWith(key)).getOrDefault(key, 1);
+  }
+
+  private List<NodeTypes> membersWith(TypeVersion type) {
+    return nodes.values().stream()
+        .filter(node -> isMember(node.node()) && node.types().contains(type))
+        .toList();
   }
 
   /**
@@ -408,27 +420,25 @@ public final class ClusterCapabilities implements Ownership.Policy {
    * @throws RefusedException with code {@code UNAVAILABLE}, naming the members that need an upgrade
    */
   public void requireFormat(int needed, String what) {
-    if (format >= needed) {
-      return;
+    if (format < needed) {
+      String missing = missingUpgrades(needed);
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          what
+              + " has to wait until every member has started with this release"
+              + (missing.isEmpty()
+                  ? "; they now have, so try again"
+                  : ": start or remove " + missing));
     }
+  }
+
+  /** Names the members that have not announced a format; empty if all have. */
+  public String missingUpgrades(int needed) {
     Map<Long, NodeTypes> announced = nodes;
-    List<String> outdatedMembers =
-        membersWithStandbys.stream()
-            .filter(
-                member -> announced.get(member) == null || announced.get(member).format() < needed)
-            .map(
-                member ->
-                    announced.get(member) == null
-                        ? "member " + member + " (not started yet)"
-                        : announced.get(member).name())
-            .toList();
-    throw new RefusedException(
-        RefusedException.Code.UNAVAILABLE,
-        what
-            + " needs every member of the cluster to run a newer release"
-            + (outdatedMembers.isEmpty()
-                ? "; they now do, so try again"
-                : ", which is missing on " + String.join(", ", outdatedMembers)));
+    return membersWithStandbys.stream()
+        .filter(member -> !announced.containsKey(member) || announced.get(member).format() < needed)
+        .map(this::displayName)
+        .collect(Collectors.joining(", "));
   }
 
   /** Returns the announcements of all nodes. */

@@ -44,6 +44,9 @@ public final class Proposer {
   private volatile long leaderTerm = PASSIVE;
 
   /** Written by the apply thread. */
+  private volatile boolean isUpgrader;
+
+  /** Written by the apply thread. */
   private volatile long appliedIndex;
 
   private final AtomicLong overloadedUntilNanos;
@@ -194,6 +197,19 @@ public final class Proposer {
    */
   public long leaderTerm() {
     return leaderTerm;
+  }
+
+  /** Sets {@link #isUpgrader}. Apply thread only. */
+  public void setUpgrader(boolean upgrades) {
+    isUpgrader = upgrades;
+  }
+
+  /**
+   * Whether this node would be the active leader, if the cluster's format were not too old for
+   * that. It proposes only announcements, and the newer format.
+   */
+  public boolean isUpgrader() {
+    return isUpgrader;
   }
 
   /** Returns whether this node is the active leader. */

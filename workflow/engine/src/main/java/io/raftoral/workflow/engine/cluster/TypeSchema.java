@@ -4,13 +4,13 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.bytecode.ParameterNames;
 import io.raftoral.workflow.bytecode.PayloadScanner;
 import io.raftoral.workflow.payload.BeanProperties;
 import io.raftoral.workflow.payload.NumberMeaning;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -121,7 +121,7 @@ record TypeSchema(
   /** Returns {@link #UNKNOWN} for a schema that this release cannot read. */
   static TypeSchema parse(String json) {
     try {
-      return Payloads.of(FormatFeature.SCHEMAS.since())
+      return Payloads.of(RecordedRule.SCHEMA_CHECKS.since())
                   .decode("a schema", TypeSchema.class, json.getBytes(StandardCharsets.UTF_8))
               instanceof TypeSchema schema
           ? schema
@@ -133,7 +133,7 @@ record TypeSchema(
 
   String toJson() {
     return Payloads.text(
-        Payloads.of(FormatFeature.SCHEMAS.since())
+        Payloads.of(RecordedRule.SCHEMA_CHECKS.since())
             .encodeStable("a schema", TypeSchema.class, this));
   }
 

@@ -195,8 +195,8 @@ public final class WorkflowTypes {
         .toList();
   }
 
-  /** Returns the {@link TypeTrait} entries that a node with this newest format announces. */
-  public Stream<TypeVersion> traitAnnouncements(int format) {
+  /** Returns the {@link TypeTrait} entries that this node announces. */
+  public Stream<TypeVersion> traitAnnouncements() {
     List<TypeVersion> entries = new ArrayList<>();
     for (WorkflowType<?, ?> type : registered()) {
       TypeVersion key = new TypeVersion(type.name(), type.version());
@@ -204,7 +204,7 @@ public final class WorkflowTypes {
       if (rules.cooperative()) {
         entries.add(Announcement.traitEntry(key, TypeTrait.COOPERATIVE));
       }
-      TypeTrait.ofEdition(rules.edition(), Math.min(format, rules.format()))
+      TypeTrait.ofEdition(rules.edition(), rules.format())
           .forEach(trait -> entries.add(Announcement.traitEntry(key, trait)));
       if (rules.limitsFormat()) {
         entries.add(Announcement.oldFormatEntry(key, rules.format()));

@@ -8,7 +8,6 @@ import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -83,11 +82,7 @@ public final class Exports {
     if (!services.proposer().isLeader()) {
       return null;
     }
-    if (!FormatFeature.EXPORTERS.isIn(capabilities.format())
-        && !capabilities.mayRaiseFormat()
-        && capabilities.hasUnregisteredExporter()) {
-      return "export and retention are paused until every member runs release 0.5.0 or later";
-    }
+
     List<String> problems =
         loops.values().stream().map(ExportLoop::problem).filter(Objects::nonNull).toList();
     return problems.isEmpty() ? null : String.join("; ", problems);

@@ -12,7 +12,6 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.ExportReader;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -20,8 +19,8 @@ import java.util.Map;
 import org.slf4j.Logger;
 
 /**
- * Proposes the deletion of expired runs during one term as leader, from format 5 on. Its steps run
- * serially on the background thread.
+ * Proposes the deletion of expired runs during one term as leader. Its steps run serially on the
+ * background thread.
  *
  * <p>Workflows wait while a batch is applied, so batches are small and each step waits for the
  * previous one. For every run that finished during that wait, the next batch grows by two runs, so
@@ -97,8 +96,7 @@ final class ExpiryScheduler implements ProposalListener {
       return;
     }
     try {
-      if (FormatFeature.EXPIRY_INDEX.isIn(services.capabilities().format())
-          && !services.capabilities().hasUnregisteredExporter()
+      if (!services.capabilities().hasUnregisteredExporter()
           && !services.reader().recovery().getAllHeld()
           && services.proposer().appliedIndex() >= proposedIndex) {
         List<Command> commands = nextCommands();

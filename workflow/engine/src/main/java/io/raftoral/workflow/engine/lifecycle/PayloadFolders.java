@@ -2,7 +2,6 @@ package io.raftoral.workflow.engine.lifecycle;
 
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.workflow.payload.LargeValues;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -10,11 +9,10 @@ import java.util.stream.Stream;
  * A cluster's folders in the payload store. A restored cluster shares its ID and its older objects
  * with the original, which may still be running, so it uploads to a folder of its own.
  */
-public record PayloadFolders(
-    String clusterId, int format, boolean restored, RecoveryState recovery) {
+public record PayloadFolders(String clusterId, boolean restored, RecoveryState recovery) {
   /** Returns the folder for new objects. */
   public String uploads() {
-    if (restored && FormatFeature.RECOVERY.isIn(format) && recovery.getRestoreId().isEmpty()) {
+    if (restored && recovery.getRestoreId().isEmpty()) {
       throw new IllegalStateException("the restored cluster has no folder yet");
     }
     return folder(recovery.getRestoreId());

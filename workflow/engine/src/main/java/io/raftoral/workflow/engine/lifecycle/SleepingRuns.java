@@ -14,7 +14,6 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.store.DueIndex;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -172,7 +171,7 @@ public final class SleepingRuns implements SleepScheduler {
   private void sleepIfThatReleasesPermit(RunHost host, IdleState idle, long nowMs) {
     long longSleepMs = services.reader().longSleepMs(host.info());
     long sinceMs =
-        activities(host).stream()
+        summarizeWaits(host).stream()
             .mapToLong(wait -> wait.since().toEpochMilli())
             .max()
             .orElse(nowMs);
@@ -205,20 +204,9 @@ public final class SleepingRuns implements SleepScheduler {
             idle.epoch(),
             idle.revision(),
             idle.untilMs(),
-            activities(host),
+            summarizeWaits(host),
             services.ownership().self(),
             idle.awaitedPermits()));
-  }
-
-  /**
-   * Returns a run's activities, which cannot be derived once its threads are gone. Release 0.1.0
-   * cannot store them.
-   */
-  private List<RunActivity> activities(RunHost host) {
-    if (!FormatFeature.SLEEPING_ACTIVITIES.isIn(services.capabilities().format())) {
-      return List.of();
-    }
-    return summarizeWaits(host);
   }
 
   /** Called when a run has gone to sleep until {@code wakeMs}. */

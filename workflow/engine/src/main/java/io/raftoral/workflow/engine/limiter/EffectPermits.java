@@ -19,7 +19,6 @@ import io.raftoral.workflow.engine.state.model.PermitReuse;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -639,10 +638,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
     request.number = ++lastRequestNumber;
     request.transitionTo(RequestState.REQUESTED);
     requests.put(request.number, request);
-    if (!FormatFeature.QUEUES.isIn(capabilities.format())) {
-      onRejected(request, "a member of the cluster runs a release that does not support queues");
-      return PermitCache.NONE;
-    }
+
     cache.onRequestSent(request.entry, request.number);
     scheduleHeartbeat();
     return request.number;

@@ -22,7 +22,6 @@ import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.util.List;
 import java.util.Map;
@@ -315,14 +314,10 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   Outcome toOutcome(Result result) {
     ArgumentFingerprints fingerprints = attempt.number == 1 ? options.argumentFingerprints() : null;
     BodyExecution<T> execution = body;
-    Map<String, Long> counterValues =
-        execution == null
-                || !FormatFeature.RUN_COUNTERS.isIn(context.services().capabilities().format())
-            ? Map.of()
-            : execution.counts();
+    Map<String, Long> counterValues = execution == null ? Map.of() : execution.counts();
+
     FailureHandling handling =
         result instanceof Result.Failure failure
-                && FormatFeature.RETRY_DECISIONS.isIn(context.services().capabilities().format())
             ? rules.applyRetryPolicy(
                 attempt.number,
                 attempt.key(),
@@ -342,10 +337,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
         recordedInputJson,
         counterValues,
         handling,
-        task == null
-                || !FormatFeature.EXECUTION_RECORDS.isIn(context.services().capabilities().format())
-            ? ""
-            : task.worker());
+        task == null ? "" : task.worker());
   }
 
   /**
@@ -439,10 +431,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     return isRuledOut && !mayRetry ? markNoEffect((Result.Failure) failure) : verified;
   }
 
-  private Result.Failure markNoEffect(Result.Failure failure) {
-    return FormatFeature.WORK_LEDGER.isIn(context.services().capabilities().format())
-        ? RetryRules.mark(failure, RetryRules.NO_EFFECT, "")
-        : failure;
+  private static Result.Failure markNoEffect(Result.Failure failure) {
+    return RetryRules.mark(failure, RetryRules.NO_EFFECT, "");
   }
 
   private Result warnAboutFailure(Result.Failure failure) {
@@ -452,15 +442,10 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     return failure;
   }
 
-  /** Returns what an operator's retry needs to know, if the group's format records it. */
-  private @Nullable FailedCall failedCall(Result.Failure failure) {
-    if (!FormatFeature.STEP_RETRIES.isIn(context.services().capabilities().format())) {
-      return null;
-    }
+  /** Returns what an operator's retry needs to know. */
+  private FailedCall failedCall(Result.Failure failure) {
     int maxAttempts = options.retry().maxAttempts();
-    boolean recordsLimit =
-        maxAttempts != Integer.MAX_VALUE
-            && FormatFeature.FAILING_STEPS.isIn(context.services().capabilities().format());
+    boolean recordsLimit = maxAttempts != Integer.MAX_VALUE;
     return FailedCall.newBuilder()
         .setMaxAttempts(recordsLimit ? maxAttempts : 0)
         .setKind(

@@ -9,7 +9,6 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -145,11 +144,7 @@ final class ChildWait implements Branch.AwaitedEvent {
     }
     Result result = reader.result(child, head);
 
-    // A replica of an older release would ignore the status, and its copy of the parent could take
-    // another path.
-    return !FormatFeature.CHILD_STATUS.isIn(context.services().capabilities().format())
-        ? new Outcome.ChildEnded(id, result)
-        : new Outcome.ChildEnded(id, result, head.status());
+    return new Outcome.ChildEnded(id, result, head.status());
   }
 
   private long cancelledWithParentMs(RunInfo child) {

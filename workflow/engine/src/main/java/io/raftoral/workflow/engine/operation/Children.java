@@ -12,7 +12,6 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
-import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchCancellation;
 import io.raftoral.workflow.engine.replica.BranchSagas;
@@ -28,7 +27,6 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.TypedValue;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -439,7 +437,7 @@ final class Children {
       boolean rollingOut = capabilities.deployments().isRollingOut(context.info());
       version = capabilities.compatibleVersion(start.type(), start.version());
       if (version != ClusterCapabilities.NONE
-          ? !EditionRollout.isPending(capabilities, start.type(), version)
+          ? !capabilities.awaitsAnnouncement(start.type(), version)
           : !rollingOut && capabilities.hasSeenAllAnnouncements()) {
         break;
       }
@@ -482,9 +480,7 @@ final class Children {
             start.timeoutMs(),
             effectivePolicy(start.onParentClose()),
             start.queue());
-    if (FormatFeature.WORK_LEDGER.isIn(capabilities.format())
-        && isEndedBySaga(recorded)
-        && context.ledger().isEnclosed(context.work())) {
+    if (isEndedBySaga(recorded) && context.ledger().isEnclosed(context.work())) {
       context.branch().journal().annotateNext(EntryNotes.newBuilder().setChildInSaga(true).build());
     }
     return new Outcome.ChildStarted(recorded);
@@ -499,8 +495,7 @@ final class Children {
 
   /** Whether a restarted run would adopt a child that the failure of its source has cancelled. */
   private boolean isStillCompensating(String id) {
-    if (!context.info().lineage().wasRestarted()
-        || !FormatFeature.CHILD_REPLACEMENT.isIn(context.services().capabilities().format())) {
+    if (!context.info().lineage().wasRestarted()) {
       return false;
     }
     StateReader reader = context.services().reader();
@@ -532,9 +527,7 @@ final class Children {
 
   /** Returns why a child cannot be added to the queue, or null if it can. */
   private @Nullable String queueRejectionReason(QueueEntry entry) {
-    if (!FormatFeature.QUEUES.isIn(context.services().capabilities().format())) {
-      return "a member of the cluster runs a release that does not support queues; try again when all are upgraded";
-    }
+
     return context.services().reader().hasQueue(entry.queue())
         ? null
         : "there is no queue \"" + entry.queue() + "\"; create it with raftoral queue put";

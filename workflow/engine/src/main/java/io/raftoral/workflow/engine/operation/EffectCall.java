@@ -13,7 +13,6 @@ import io.raftoral.workflow.engine.operation.EffectOptions.KeyScope;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.List;
@@ -293,7 +292,6 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     }
     ArgumentFingerprints fingerprints =
         arguments != null
-                && FormatFeature.EFFECT_INPUTS.isIn(context.services().capabilities().format())
             ? arguments.apply(context.branch().incarnation().host().code().fingerprint())
             : null;
     return new EffectRetries<>(

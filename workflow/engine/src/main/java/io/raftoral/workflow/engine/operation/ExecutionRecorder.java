@@ -7,7 +7,6 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.task.TaskBoard;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -56,11 +55,9 @@ final class ExecutionRecorder {
     }
   }
 
-  /** Returns the epoch of the records, or none if the cluster's format has no records. */
+  /** Returns the epoch of the records. */
   Epoch epoch() {
-    return FormatFeature.EXECUTION_RECORDS.isIn(services.capabilities().format())
-        ? epoch
-        : Epoch.NONE;
+    return epoch;
   }
 
   /** Returns an execution's record, and takes its permit out of the cache. */

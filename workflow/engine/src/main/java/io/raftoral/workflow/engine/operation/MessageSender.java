@@ -21,7 +21,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -121,9 +120,7 @@ final class MessageSender {
     Branch branch = context.branch();
     // The state must include what this run has done so far, such as starting the target.
     branch.journal().awaitOutputCommit();
-    while (!FormatFeature.WORKFLOW_MESSAGES.isIn(context.services().capabilities().format())) {
-      branch.pause(PAUSE_MS);
-    }
+
     StateReader reader = context.services().reader();
     for (long waitedMs = 0; waitedMs < FULL_INBOX_TIMEOUT_MS; waitedMs += PAUSE_MS) {
       String cancel = branch.cancellation().pendingCancel();

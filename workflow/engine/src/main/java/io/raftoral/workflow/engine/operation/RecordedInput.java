@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.state.model.Outcome.EffectDone;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +26,7 @@ record RecordedInput(@Nullable Object value) {
    * cannot be encoded becomes a string with the reason.
    */
   byte[] json(RunEnvironment context, String effect) {
-    if (!FormatFeature.EFFECT_INPUTS.isIn(context.services().capabilities().format())) {
-      return EffectDone.NO_INPUT;
-    }
+
     return switch (context.encodeForDisplay("the input of effect " + effect, value)) {
       case Result.Value encoded when encoded.json().length <= MAX_BYTES -> encoded.json();
       case Result.Value encoded ->

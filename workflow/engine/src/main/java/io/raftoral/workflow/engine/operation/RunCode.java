@@ -12,7 +12,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.CodeRelease;
-import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
@@ -30,7 +29,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.UnknownProperties;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.time.Duration;
@@ -89,9 +87,6 @@ public final class RunCode implements RunProgram {
     type = services.capabilities().types().find(info.type(), info.version());
     suspension = Suspension.of(type == null ? List.of() : type.suspendOn());
   }
-
-  private static final String CHILD_HANDOVER_UNSUPPORTED =
-      "children cannot be transferred to the next run while a member of the cluster runs release 0.2.0 or older";
 
   @Override
   public @Nullable String missingCodeMessage() {
@@ -184,12 +179,7 @@ public final class RunCode implements RunProgram {
     if (branch.journal().replayNext(operation) == null) {
       context.inheritedKeys().dropOvertaken(branch);
       Outcome.Ended end = operation.end();
-      if (end.transfersChildren()
-          && !FormatFeature.RUN_CHAINS.isIn(services.capabilities().format())) {
-        end =
-            Outcome.Ended.of(
-                Result.Failure.of(new IllegalStateException(CHILD_HANDOVER_UNSUPPORTED)));
-      }
+
       boolean continues =
           end.status() == RunStatus.CONTINUED_AS_NEW && end.result() instanceof Result.Value;
       boolean completes =
@@ -213,20 +203,14 @@ public final class RunCode implements RunProgram {
                   : end);
       int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
       while (continues
-          && EditionRollout.isPending(
-              services.capabilities(),
-              info.type(),
-              next == Outcome.Ended.SAME_VERSION ? info.version() : next)) {
+          && services
+              .capabilities()
+              .awaitsAnnouncement(
+                  info.type(), next == Outcome.Ended.SAME_VERSION ? info.version() : next)) {
         branch.pause(ANNOUNCEMENT_POLL_MS);
       }
-      String release =
-          !FormatFeature.CODE_RELEASES.isIn(services.capabilities().format())
-              ? ""
-              : CodeRelease.of(type.code());
-      Map<String, Long> counts =
-          continues && FormatFeature.RUN_COUNTERS.isIn(services.capabilities().format())
-              ? context.counts().sums()
-              : Map.of();
+      String release = CodeRelease.of(type.code());
+      Map<String, Long> counts = continues ? context.counts().sums() : Map.of();
       Outcome.Reencrypted reencrypted =
           continues ? reencrypt(branch, (Result.Value) end.result()) : Outcome.Reencrypted.NONE;
       context
@@ -258,10 +242,7 @@ public final class RunCode implements RunProgram {
         continues
             ? RunEnd.CONTINUED
             : wasStopped ? RunEnd.CANCELLED : completes ? RunEnd.COMPLETED : RunEnd.FAILED;
-    context
-        .branch()
-        .journal()
-        .annotateNext(context.ledger().onRunEnded(end, services.capabilities().format()));
+    context.branch().journal().annotateNext(context.ledger().onRunEnded(end));
   }
 
   /**
@@ -269,9 +250,7 @@ public final class RunCode implements RunProgram {
    * keeps continuing as new would need its first encryption key forever.
    */
   private Outcome.Reencrypted reencrypt(Branch branch, Result.Value nextInput) {
-    if (!FormatFeature.REENCRYPTION.isIn(services.capabilities().format())) {
-      return Outcome.Reencrypted.NONE;
-    }
+
     Reencryption reencryption = new Reencryption(services.config().envelopes());
     int inlineBytes = Math.min(nextInput.json().length, NodeSettings.MAX_PAYLOAD_BYTES);
     return branch.withCodec(

@@ -4,7 +4,6 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.payload.PropertyNames;
 import io.raftoral.workflow.payload.RoundedIntegers;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import org.slf4j.Logger;
@@ -56,12 +55,9 @@ final class TaskResults {
 
   /**
    * Returns a worker's failure as the journal stores it, without the wrapper that {@link
-   * GatewayFailures} adds. Before format 4 the wrapper is kept: every replica computes the retry
-   * backoff, and older releases need the wrapper to do so.
+   * GatewayFailures} adds.
    */
   static Result.Failure toRecord(RunEnvironment context, Result.Failure failure) {
-    return FormatFeature.RETRY_DECISIONS.isIn(context.services().capabilities().format())
-        ? GatewayFailures.unwrap(failure, context.services().capabilities().format())
-        : failure;
+    return GatewayFailures.unwrap(failure, context.services().capabilities().format());
   }
 }

@@ -11,7 +11,6 @@ import io.raftoral.workflow.engine.state.model.Command.AssignSlots.Assignment;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -319,14 +318,9 @@ final class LeaseGrantor {
     return answer;
   }
 
-  /**
-   * Proposes new {@link GraceMarks} if they have changed. Release 0.3.0 ignores marks, so none are
-   * set until no member can run it.
-   */
+  /** Proposes new {@link GraceMarks} if they have changed. */
   private void updateMarks(BitSet longRunning, long nowNanos) {
-    if (!FormatFeature.GRACE_MARKS.isIn(policy.format())) {
-      return;
-    }
+
     marks.recordReported(longRunning, nowNanos);
     BitSet changed = marks.beginProposal(owners.marked(), nowNanos);
     if (changed != null) {
@@ -410,8 +404,7 @@ final class LeaseGrantor {
             && liveProcesses(Request.AskPermit::busy).stream()
                 .anyMatch(other -> !other.equals(holder));
     return handoff == null
-        ? new Answer.Permit(
-            owners.version(), 0, null, new BitSet(), othersBusy, grace, allowsExtensions())
+        ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy, grace, true)
         : new Answer.Permit(
             owners.version(),
             handoff.slotCount(),
@@ -419,15 +412,7 @@ final class LeaseGrantor {
             handoff.candidates(),
             othersBusy,
             grace,
-            allowsExtensions());
-  }
-
-  /**
-   * Whether owners may extend their leases. Release 0.4.0 revokes slots without polling the {@link
-   * LeaseWitnesses}, so no lease is extended while a node of that release can become leader.
-   */
-  private boolean allowsExtensions() {
-    return FormatFeature.LEASE_EXTENSIONS.isIn(policy.format());
+            true);
   }
 
   /**
@@ -611,7 +596,7 @@ final class LeaseGrantor {
   }
 
   private boolean mayBeExtended(Holder holder) {
-    return allowsExtensions() && nanosSinceRenewal(holder) < times.graceTimeoutMs() * NANOS_PER_MS;
+    return nanosSinceRenewal(holder) < times.graceTimeoutMs() * NANOS_PER_MS;
   }
 
   private void pollWitnesses(Holder holder) {

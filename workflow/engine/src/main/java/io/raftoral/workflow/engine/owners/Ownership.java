@@ -85,8 +85,8 @@ public final class Ownership {
     /** Whether every member supports and has enabled {@code NodeBuilder.avoidSlowNodes}. */
     boolean avoidsSlowNodes();
 
-    /** The cluster's format. */
-    int format();
+    /** Whether the cluster's format is too old for anything to execute. */
+    boolean awaitsUpgrade();
 
     boolean isMember(long node);
 

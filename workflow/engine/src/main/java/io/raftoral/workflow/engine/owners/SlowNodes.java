@@ -12,7 +12,6 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import java.util.Comparator;
 import java.util.List;
@@ -88,9 +87,7 @@ public final class SlowNodes {
             start(afterSample);
             group.status(status -> raft = status);
             Status status = raft;
-            if (status != null
-                && FormatFeature.SLOW_NODES.isIn(policy.format())
-                && !policy.isStandby()) {
+            if (status != null && !policy.awaitsUpgrade() && !policy.isStandby()) {
               sample(status);
               afterSample.run();
             }

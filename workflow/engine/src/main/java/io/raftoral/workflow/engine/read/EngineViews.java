@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.read;
 
-import io.raftoral.proto.v1.ClientProto.FailingGroups;
 import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
@@ -45,7 +44,6 @@ import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.PauseQueues;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
@@ -60,6 +58,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -153,7 +152,7 @@ public final class EngineViews {
         Answer.History page = history(history.workflowId(), history.pageToken(), history.limit());
         yield page == null ? Answer.unknown(history.workflowId()) : page;
       }
-      case Request.ListRuns list -> new Answer.Listed(list(list.filter()), searchLevel());
+      case Request.ListRuns list -> new Answer.Listed(list(list.filter()), SearchConditions.NEWEST);
       case Request.AskSchedules ask -> schedules(ask);
       case Request.AskQueues ask -> queues(ask.name());
       case Request.AskInbox ask -> InboxPages.read(reader, ask);
@@ -162,20 +161,11 @@ public final class EngineViews {
               reader.recovery(), reader.heldIds(ask.afterId(), Request.ChangeRecovery.MAX_IDS));
       case Request.AskTypes _ -> new Answer.Types(types.describe());
       case Request.Search search ->
-          new Answer.Matches(finder.search(search.search()), searchLevel());
-      case Request.AskFailingSteps ask ->
-          FormatFeature.FAILING_STEPS.isIn(capabilities.format())
-              ? FailingSteps.read(reader, index, ask)
-              : new Answer.FailingSteps(FailingGroups.getDefaultInstance());
+          new Answer.Matches(finder.search(search.search()), SearchConditions.NEWEST);
+      case Request.AskFailingSteps ask -> FailingSteps.read(reader, index, ask);
       case Request.AskStatistics ask ->
           new Answer.Statistics(index.statistics(ask.seconds(), clock.nowMs()));
     };
-  }
-
-  private int searchLevel() {
-    return FormatFeature.FAILING_STEPS.isIn(capabilities.format())
-        ? SearchConditions.NEWEST
-        : SearchConditions.FOURTH;
   }
 
   private Answer.Described described(RunDescription run) {
@@ -401,20 +391,9 @@ public final class EngineViews {
     }
     // An older node may serve the next page, and cannot parse a cursor that points past the last
     // entry of a branch.
-    String next =
-        HexFormat.of()
-            .formatHex(
-                FormatFeature.CURSOR_AFTER_ENTRY.isIn(capabilities.format())
-                    ? page.cursorAfterLastEntry()
-                    : page.next());
+    String next = HexFormat.of().formatHex(page.cursorAfterLastEntry());
     return new Answer.History(
-        new HistoryPage(
-            entries,
-            next.isEmpty() || !FormatFeature.RUN_IN_CURSOR.isIn(capabilities.format())
-                ? next
-                : info.run() + "." + next),
-        workers,
-        facts);
+        new HistoryPage(entries, next.isEmpty() ? next : info.run() + "." + next), workers, facts);
   }
 
   private @Nullable RestartFacts restartFacts(RunInfo info, Outcome.JournalEntry entry) {
@@ -714,28 +693,15 @@ public final class EngineViews {
    * version.
    */
   public List<TypeVersion> announcedTypes() {
-    if (!FormatFeature.FORMAT_ANNOUNCEMENTS.isIn(config.format())) {
-      return types.all();
-    }
-    Stream<TypeVersion> announcements =
-        Stream.concat(
+    return Stream.of(
             Stream.of(Announcement.formatEntry(config.format())),
-            capabilities.announced(config.sharing()));
-    if (FormatFeature.DEPLOYMENTS.isIn(config.format())) {
-      announcements = Stream.concat(announcements, deployments().announcement().stream());
-    }
-    if (FormatFeature.COOPERATIVE_RUNS.isIn(config.format())) {
-      announcements = Stream.concat(announcements, types.traitAnnouncements(config.format()));
-    }
-    if (FormatFeature.SCHEMAS.isIn(config.format())) {
-      announcements = Stream.concat(announcements, deployments().schemas().announcement().stream());
-    }
-    if (FormatFeature.EXPORTERS.isIn(config.format())) {
-      announcements = Stream.concat(announcements, capabilities.exporterAnnouncements());
-    }
-    return Stream.concat(
-            !FormatFeature.OWNERS.isIn(config.format()) ? announcements.limit(1) : announcements,
+            capabilities.announced(config.sharing()),
+            deployments().announcement().stream(),
+            types.traitAnnouncements(),
+            deployments().schemas().announcement().stream(),
+            capabilities.exporterAnnouncements(),
             types.all().stream())
+        .flatMap(Function.identity())
         .toList();
   }
 
@@ -747,19 +713,6 @@ public final class EngineViews {
   /** Returns the group's {@link Format}, as applied on this node. */
   public int format() {
     return capabilities.format();
-  }
-
-  /**
-   * Whether the group's format may be raised shortly. Runs that start now would keep the old
-   * format.
-   */
-  public boolean mayRaiseFormat() {
-    return capabilities.mayRaiseFormat();
-  }
-
-  /** Returns the members that have never announced their types. */
-  public List<Long> unannouncedMembers() {
-    return capabilities.unannouncedMembers();
   }
 
   /** Returns the types that each node has announced, by node ID. */

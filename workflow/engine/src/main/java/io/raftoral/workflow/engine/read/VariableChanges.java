@@ -22,7 +22,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
@@ -64,20 +63,9 @@ public final class VariableChanges {
   /** Returns the next page, the run's failure or a refusal. Call this after a read barrier. */
   public Answer read(Request.AwaitChanges request) {
     try {
-      requireSupport();
       return readRun(request);
     } catch (RefusedException refusal) {
       return Answer.Refused.of(refusal);
-    }
-  }
-
-  private void requireSupport() {
-    try {
-      capabilities.requireFormat(FormatFeature.WATCHES.since(), "watching a variable");
-    } catch (RefusedException tooOld) {
-      throw capabilities.mayRaiseFormat()
-          ? tooOld
-          : RequestErrors.badRequest(String.valueOf(tooOld.getMessage()));
     }
   }
 

@@ -12,7 +12,6 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.task.TaskBoard;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -344,7 +343,7 @@ public final class BranchEffects {
    */
   Outcome noteCancellation(Operation.Effect effect, long position, Outcome outcome) {
     BranchJournal journal = branch.journal();
-    if (effect.isReadOnly() && FormatFeature.WORK_LEDGER.isIn(services.capabilities().format())) {
+    if (effect.isReadOnly()) {
       journal.annotateNext(EntryNotes.newBuilder().setReadOnly(true).build());
     }
     boolean hasFailed =
@@ -352,22 +351,14 @@ public final class BranchEffects {
     if ((hasFailed || outcome instanceof Outcome.Cancelled)
         && mayHaveBegunEarlier(effect, position)) {
       doubtedPosition = position;
-      if (FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
-        journal.annotateNext(EntryNotes.newBuilder().setEffectMayHaveBegun(true).build());
-      }
+      journal.annotateNext(EntryNotes.newBuilder().setEffectMayHaveBegun(true).build());
     }
     String cancel = effect.finishesOnCancel() ? branch.cancellation().pendingCancel() : null;
     if (cancel == null || !(outcome instanceof Outcome.EffectDone)) {
       return outcome;
     }
     // The enclosing saga has to compensate, even if this attempt is its last step.
-    if (FormatFeature.FINISH_ON_CANCEL.isIn(services.capabilities().format())) {
-      journal.annotateNext(EntryNotes.newBuilder().setOutlastedCancel(true).build());
-    } else if (!effect.recordsIntent()) {
-      // Older members would ignore that note, so the cancellation replaces the outcome.
-      journal.noteEffectInFlight();
-      return new Outcome.Cancelled(cancel);
-    }
+    journal.annotateNext(EntryNotes.newBuilder().setOutlastedCancel(true).build());
     return outcome;
   }
 
@@ -404,7 +395,6 @@ public final class BranchEffects {
   public void prepareAttempt(long position, boolean readOnly) {
     mayRepeatAttempt =
         !readOnly
-            && FormatFeature.WORK_LEDGER.isIn(services.capabilities().format())
             && branch.currentOperation() instanceof Operation.Effect effect
             && (branch.journal().hasIntent() || mayHaveBegunEarlier(effect, position));
   }

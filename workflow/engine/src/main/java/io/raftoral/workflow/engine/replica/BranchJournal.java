@@ -15,7 +15,6 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -389,7 +388,6 @@ public final class BranchJournal {
   private Outcome offload(Outcome outcome) {
     Envelopes envelopes = services.config().envelopes();
     return !envelopes.offloads()
-            || !FormatFeature.PAYLOAD_STORE.isIn(services.capabilities().format())
         ? outcome
         : SealedOutcomes.mapLarge(
             outcome,
@@ -510,8 +508,7 @@ public final class BranchJournal {
    * difference is reported.
    */
   private boolean mayBeWrittenByThisCode(long entryMs) {
-    return !FormatFeature.DEPLOYMENTS.isIn(services.capabilities().format())
-        || services.capabilities().deployments().wasWrittenByThisCode(host.info(), entryMs);
+    return services.capabilities().deployments().wasWrittenByThisCode(host.info(), entryMs);
   }
 
   private void reportNonBlocking(RunProblem divergence) {

@@ -11,7 +11,6 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -658,9 +657,7 @@ public final class BranchTurn {
     try (ShortLock _ = host.hold()) {
       isHolder = turns.holder() == this;
     }
-    if (isHolder
-        && branch.journal().hasBeenActive()
-        && FormatFeature.BLOCKING_HANDLERS.isIn(branch.services().capabilities().format())) {
+    if (isHolder && branch.journal().hasBeenActive()) {
       letEffectCallerYield();
     }
     try (ShortLock _ = host.hold()) {

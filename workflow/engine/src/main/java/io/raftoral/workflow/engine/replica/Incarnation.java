@@ -13,7 +13,6 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -166,15 +165,12 @@ public final class Incarnation {
    * payload values.
    */
   public void warn(String kind, String message) {
-    if (FormatFeature.RUN_WARNINGS.isIn(services.capabilities().format())) {
-      callingBranch()
-          .journal()
-          .writer()
-          .warnings()
-          .add(new RunWarning(kind, Texts.cut(message, MAX_WARNING_CHARS), 1));
-    } else {
-      services.capabilities().types().warnOnce(host.info(), kind, "has a problem: " + message);
-    }
+
+    callingBranch()
+        .journal()
+        .writer()
+        .warnings()
+        .add(new RunWarning(kind, Texts.cut(message, MAX_WARNING_CHARS), 1));
   }
 
   private Branch callingBranch() {

@@ -10,7 +10,6 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -234,9 +233,7 @@ final class RunDeadline {
 
   /** When a run that is still cleaning up needs a warning. It must not sleep past that time. */
   long warningDueMs() {
-    return host.isTimedOut()
-            && !hasOverdueWarning
-            && FormatFeature.OVERDUE_CLEANUP_WARNINGS.isIn(services.capabilities().format())
+    return host.isTimedOut() && !hasOverdueWarning
         ? host.requests().compensationStartMs(info.origin().deadlineMs())
             + DeadlineFacts.COMPENSATION_TIMEOUT_MS
         : RunHead.NEVER;
@@ -412,21 +409,11 @@ final class RunDeadline {
   }
 
   private void proposeExpiry(long nowMs, boolean compensate) {
-    // If the command is refused or lost, the next check proposes it again. Older releases do not
-    // support its epoch.
-    Epoch epoch =
-        FormatFeature.OWNERS.isIn(services.capabilities().format())
-            ? host.activeEpoch()
-            : Epoch.NONE;
-    boolean busy =
-        FormatFeature.INTERRUPTED_EFFECTS.isIn(services.capabilities().format()) && mayBeInEffect();
+    // If the command is refused or lost, the next check proposes it again.
+    Epoch epoch = host.activeEpoch();
+    boolean busy = mayBeInEffect();
     List<RunWarning> warnings = compensate ? List.of() : describeUnfinishedWork();
-    if (!FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
-      warnings.forEach(
-          each ->
-              services.capabilities().types().warnOnce(info, "has a problem: " + each.message()));
-      warnings = List.of();
-    }
+
     services.propose(
         new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch, busy, warnings));
     scheduleCheckIn(RETRY_MS);

@@ -23,7 +23,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import java.util.concurrent.atomic.AtomicLong;
@@ -106,9 +105,7 @@ public record RunServices(
    */
   Outcome seal(Outcome outcome) {
     Envelopes envelopes = config.envelopes();
-    return envelopes.areSecret() && FormatFeature.ENCRYPTION.isIn(capabilities.format())
-        ? SealedOutcomes.seal(envelopes, outcome)
-        : outcome;
+    return envelopes.areSecret() ? SealedOutcomes.seal(envelopes, outcome) : outcome;
   }
 
   /** Returns the size limit of a run's values. It must not change when the format is raised. */
@@ -117,11 +114,9 @@ public record RunServices(
     return run.has(RecordedRule.LARGE_VALUES) ? config.envelopes().maxValueBytes(inline) : inline;
   }
 
-  /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
+  /** Seals a value that is stored outside the journal. */
   public byte[] seal(byte[] json) {
-    return FormatFeature.ENCRYPTION.isIn(capabilities.format())
-        ? config.envelopes().seal(json)
-        : json;
+    return config.envelopes().seal(json);
   }
 
   /**

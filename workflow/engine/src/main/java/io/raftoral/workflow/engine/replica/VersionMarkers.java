@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.HashSet;
 import org.jspecify.annotations.Nullable;
 
@@ -118,9 +117,7 @@ public final class VersionMarkers {
    * still records its own, so replay does not depend on this rule.
    */
   private MarkerAnswers.@Nullable Range earlierVersion(Operation.MarkVersion operation) {
-    return FormatFeature.RUN_WIDE_MARKERS.isIn(services.capabilities().format())
-        ? branch.scope().markerAnswers().find(operation.changeId())
-        : null;
+    return branch.scope().markerAnswers().find(operation.changeId());
   }
 
   /** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */

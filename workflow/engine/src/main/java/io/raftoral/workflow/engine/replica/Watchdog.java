@@ -10,7 +10,6 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.LargeValues;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -379,19 +378,17 @@ public final class Watchdog {
    */
   private void reportDivergence(RunInfo info, RunProblem problem) {
     divergenceCount.incrementAndGet();
-    // Release 0.1.0 does not support this command.
-    if (FormatFeature.DIVERGENCE_REPORTS.isIn(services.capabilities().format())) {
-      Instant now = Instant.ofEpochMilli(services.clock().nowMs());
-      RunDivergence divergence = new RunDivergence(services.config().node(), now, problem);
-      UUID requestId = new UUID(services.runtime().randomLong(), services.runtime().randomLong());
-      Request.Diverged report =
-          new Request.Diverged(info.workflowId(), info.run(), divergence, requestId.toString());
-      synchronized (earlyReports) {
-        if (divergenceReporter != null) {
-          divergenceReporter.accept(report);
-        } else if (earlyReports.size() < MAX_EARLY_REPORTS) {
-          earlyReports.add(report);
-        }
+
+    Instant now = Instant.ofEpochMilli(services.clock().nowMs());
+    RunDivergence divergence = new RunDivergence(services.config().node(), now, problem);
+    UUID requestId = new UUID(services.runtime().randomLong(), services.runtime().randomLong());
+    Request.Diverged report =
+        new Request.Diverged(info.workflowId(), info.run(), divergence, requestId.toString());
+    synchronized (earlyReports) {
+      if (divergenceReporter != null) {
+        divergenceReporter.accept(report);
+      } else if (earlyReports.size() < MAX_EARLY_REPORTS) {
+        earlyReports.add(report);
       }
     }
   }

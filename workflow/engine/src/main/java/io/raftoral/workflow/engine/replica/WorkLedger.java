@@ -10,7 +10,6 @@ import io.raftoral.workflow.engine.replica.WorkScope.Kind;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.WarningTable;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -374,15 +373,14 @@ public final class WorkLedger {
   }
 
   /** Closes the run, and returns the notes for its last entry. */
-  public EntryNotes onRunEnded(RunEnd end, int format) {
+  public EntryNotes onRunEnded(RunEnd end) {
     run.doubts.addAll(handlerDoubts);
     if (!children.units.isEmpty() || children.isInParentSaga()) {
       takePassed(run, _ -> true);
     }
     boolean followsParent =
         end != RunEnd.CONTINUED && info.origin().onParentClose().isCancelledWithParent();
-    boolean canNote = FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(format);
-    if (followsParent && (end != RunEnd.COMPLETED || !canNote)) {
+    if (followsParent && end != RunEnd.COMPLETED) {
       // The parent is likely to clean up now.
       decide(run, run.doubts, Moment.CLEANUP);
     }
@@ -404,11 +402,8 @@ public final class WorkLedger {
     }
     boolean hasDoubts = run.doubts.stream().anyMatch(work -> !work.wasDue);
     return notes
-        .setHasUnsettledSteps(followsParent && canNote && (hasDoubts || children.mayTakeEffect()))
-        .setChangedNothing(
-            !hasChangedAnything
-                && children.isFirstRunOfChild()
-                && FormatFeature.WORK_LEDGER.isIn(format))
+        .setHasUnsettledSteps(followsParent && (hasDoubts || children.mayTakeEffect()))
+        .setChangedNothing(!hasChangedAnything && children.isFirstRunOfChild())
         .build();
   }
 

@@ -16,7 +16,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
-import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.SchemaChanges;
@@ -30,13 +29,10 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.DecodingErrors;
-import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.PropertyNames;
 import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.PauseQueues;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
@@ -142,7 +138,6 @@ final class Commands {
       case Request.Cancel cancel -> {
         RunInfo.checkId(cancel.workflowId());
         String reason = Texts.storable(Texts.start(cancel.reason(), Result.Failure.MAX_MESSAGE));
-        checkRunTargetSupported(cancel, cancel.run());
         yield new Command.Cancel(
             clock.nowMs(),
             cancel.workflowId(),
@@ -154,7 +149,6 @@ final class Commands {
             cancel.terminate() && mayBeInEffect(cancel.workflowId(), runs));
       }
       case Request.Restart restart -> {
-        checkRunTargetSupported(restart, restart.run());
         yield restarts.restart(restart, runs);
       }
       case Request.DecideStep step -> {
@@ -162,7 +156,6 @@ final class Commands {
         if (step.fail() && step.step().isEmpty()) {
           throw RequestErrors.badRequest("name the step that should fail");
         }
-        requireFormatOrFailFast(FormatFeature.STEP_RETRIES, step.shown());
         yield step.fail() || step.position() == Request.DecideStep.OPEN_RUN || isKnown(step)
             ? StepCommands.endBackoffs(reader, step, storedRequester(step.by()), clock.nowMs())
             : restarts.retry(step, runs);
@@ -172,7 +165,6 @@ final class Commands {
         if (!change.workflowId().isEmpty()) {
           RunInfo.checkId(change.workflowId());
         }
-        requireFormatOrFailFast(FormatFeature.EXPORTERS, change.shown());
         yield new Command.ChangeExporter(clock.nowMs(), change);
       }
       case Request.ChangeRecovery change -> {
@@ -181,14 +173,10 @@ final class Commands {
           throw RequestErrors.badRequest(change.shown() + " is internal, or has too many IDs");
         }
         change.ids().forEach(RunInfo::checkId);
-        requireFormatOrFailFast(
-            change.kind().editsInbox() ? FormatFeature.DISCARDED_MESSAGES : FormatFeature.RECOVERY,
-            change.shown());
         yield new Command.ChangeRecovery(clock.nowMs(), change);
       }
       case Request.Delete delete -> {
         RunInfo.checkId(delete.workflowId());
-        requireFormatOrFailFast(FormatFeature.RUN_DELETION, delete.shown());
         yield new Command.Delete(
             clock.nowMs(), delete.workflowId(), delete.run(), delete.requestId());
       }
@@ -205,23 +193,19 @@ final class Commands {
               new Command.NodeTypes(announce.node(), announce.name(), announce.types()),
               announce.requestId());
       case Request.CreateSchedule create -> {
-        checkConditionalChangeSupported(create.seen(), create.shown());
         yield createSchedule(
             definition(create), create.requestId(), create.replace(), create.seen());
       }
       case Request.ChangeSchedule change -> {
-        checkConditionalChangeSupported(change.seen(), change.shown());
         yield changeSchedule(change);
       }
       case Request.PutQueue put -> {
-        capabilities.requireFormat(FormatFeature.QUEUES.since(), put.shown());
         // Rejects a name that a run could not use to refer to the queue.
         var _ = QueueEntry.in(put.name());
         checkNotPauseQueue(put.name());
         yield new Command.PutQueue(clock.nowMs(), put);
       }
       case Request.ChangeQueue change -> {
-        capabilities.requireFormat(FormatFeature.QUEUES.since(), change.shown());
         checkNotPauseQueue(change.name());
         yield new Command.ChangeQueue(clock.nowMs(), change);
       }
@@ -242,7 +226,6 @@ final class Commands {
   }
 
   private Command pauseType(Request.PauseType request) {
-    requireFormatOrFailFast(FormatFeature.TYPE_PAUSES, request.shown());
     try {
       var _ = request.limits();
     } catch (ConfigurationException invalid) {
@@ -275,7 +258,6 @@ final class Commands {
     checkName("the name of a signal or update", signal.name());
     byte[] json = decrypt("the value of signal " + signal.name(), signal.json());
     checkSize(signal.name(), json);
-    checkRunTargetSupported(signal, signal.run());
     RunInfo target = reader.info(id);
     if (target != null) {
       StaleCompletions.check(reader, target, signal);
@@ -303,10 +285,8 @@ final class Commands {
         signal.name(),
         sealSignal(signal, json),
         signal.update(),
-        FormatFeature.RUN_TARGETS.isIn(format())
-            ? StaleCompletions.targetRun(target, signal)
-            : signal.run(),
-        isStrictEnabled(signal.strict()),
+        StaleCompletions.targetRun(target, signal),
+        signal.strict(),
         storedRequester(signal.by()),
         validated);
   }
@@ -317,10 +297,7 @@ final class Commands {
    */
   private boolean canDecodeSignal(
       String workflowType, int version, int edition, String signal, byte[] json, boolean strict) {
-    WorkflowType<?, ?> workflow =
-        !FormatFeature.SIGNAL_TYPE_CHECKS.isIn(capabilities.format())
-            ? null
-            : types.find(workflowType, version);
+    WorkflowType<?, ?> workflow = types.find(workflowType, version);
     Type declared = workflow == null ? null : Runs.declaredSignalType(workflow, signal);
     Type type =
         workflow == null || declared != null
@@ -340,50 +317,9 @@ final class Commands {
     }
   }
 
-  /**
-   * Whether the run itself checks the payload for unknown fields. That requires format 3 on every
-   * member.
-   */
-  private boolean isStrictEnabled(boolean strict) {
-    return strict && FormatFeature.STRICT_MESSAGES.isIn(capabilities.format());
-  }
-
-  /** Returns the group's format. */
-  int format() {
-    return capabilities.format();
-  }
-
-  /**
-   * Returns the requester's name as it is stored. It is empty before format 3, which older members
-   * cannot read.
-   */
-  String storedRequester(String requester) {
-    return FormatFeature.REQUEST_DETAILS.isIn(capabilities.format())
-        ? Texts.storable(Texts.start(requester, MAX_REQUESTER_CHARS))
-        : "";
-  }
-
-  /**
-   * Requires format 3 for a request that targets a specific run: older members would apply it to
-   * the latest run.
-   */
-  private void checkRunTargetSupported(Request.Command request, long run) {
-    if (run != Request.Command.ANY_RUN) {
-      requireFormatOrFailFast(
-          FormatFeature.RUN_TARGETS, request.shown() + " for a specific run (" + run + ")");
-    }
-  }
-
-  void requireFormatOrFailFast(FormatFeature feature, String what) {
-    try {
-      capabilities.requireFormat(feature.since(), what);
-    } catch (RefusedException formatTooOld) {
-      // The client may retry while the format could still be raised shortly, but must not wait for
-      // an upgrade.
-      throw capabilities.mayRaiseFormat()
-          ? formatTooOld
-          : RequestErrors.badRequest(String.valueOf(formatTooOld.getMessage()));
-    }
+  /** Returns the requester's name as it is stored. */
+  static String storedRequester(String requester) {
+    return Texts.storable(Texts.start(requester, MAX_REQUESTER_CHARS));
   }
 
   /**
@@ -489,9 +425,7 @@ final class Commands {
 
   /** Returns the edition of the run that a start reaches: the existing one, or else a new one. */
   private int editionOf(WorkflowType<?, ?> type, @Nullable RunInfo existing) {
-    return existing == null
-        ? EditionRollout.ofNewRuns(capabilities, type)
-        : existing.rules().edition();
+    return existing == null ? capabilities.editionOfNewRuns(type) : existing.rules().edition();
   }
 
   /** Returns the edition in which the input of the first run of a lineage was stored. */
@@ -517,32 +451,14 @@ final class Commands {
             canonicalizeInput(type, ROUNDING_EDITION, input, maxValueBytes()));
   }
 
-  /**
-   * Builds the command for a start with options. Fails with {@code UNAVAILABLE} while a member's
-   * release does not support them.
-   */
+  /** Builds the command for a start with options. */
   private Command.StartWithOptions startAgain(
       Request.StartAgain startRequest, byte[] json, @Nullable RunInfo existing) {
-    capabilities.requireFormat(
-        FormatFeature.START_OPTIONS.since(),
-        "starting \""
-            + startRequest.workflowId()
-            + "\" with headers, a signal, a request id or a reused workflow id");
-    if (startRequest.start().delayMs() > 0) {
-      capabilities.requireFormat(
-          FormatFeature.START_DELAY.since(),
-          "starting \"" + startRequest.workflowId() + "\" with a delay");
-    }
-    if (startRequest.queue() != null) {
-      capabilities.requireFormat(
-          FormatFeature.QUEUES.since(),
-          "starting \"" + startRequest.workflowId() + "\" in a queue");
-      if (startRequest.start().delayMs() > 0) {
-        throw RequestErrors.badRequest(
-            "workflow \""
-                + startRequest.workflowId()
-                + "\" cannot have both a start delay and a queue");
-      }
+    if (startRequest.queue() != null && startRequest.start().delayMs() > 0) {
+      throw RequestErrors.badRequest(
+          "workflow \""
+              + startRequest.workflowId()
+              + "\" cannot have both a start delay and a queue");
     }
     if (startRequest.start().delayMs() < 0
         || startRequest.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
@@ -557,9 +473,6 @@ final class Commands {
     Command.Start start = start(startRequest.start(), existing, replacesExisting);
     int version = existing == null || replacesExisting ? start.version() : existing.version();
     if (startRequest.update()) {
-      requireFormatOrFailFast(
-          FormatFeature.UPDATE_WITH_START,
-          "starting \"" + startRequest.workflowId() + "\" with an update");
       checkUpdateDeclared(
           startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
     }
@@ -570,7 +483,7 @@ final class Commands {
         startRequest.reuse(),
         startRequest.signal(),
         startRequest.signal().isEmpty() ? json : sealSignal(startRequest, json),
-        isStrictEnabled(startRequest.strict() && !startRequest.signal().isEmpty()),
+        startRequest.strict() && !startRequest.signal().isEmpty(),
         startRequest.queue(),
         !startRequest.signal().isEmpty()
             && !startRequest.update()
@@ -677,33 +590,19 @@ final class Commands {
                       + String.join(", ", membersWithoutType)
                       + " cannot run this type"));
     }
-    EditionRollout.requireComplete(capabilities, type, commonVersion);
+    if (capabilities.awaitsAnnouncement(type, commonVersion)) {
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "workflow type " + type + " has not been announced to the cluster yet; try again");
+    }
     return requireLocalType(type, commonVersion);
   }
 
-  /**
-   * Returns the headers of a new run. They are dropped while a member's release does not support
-   * headers. Clients that require them use {@link Request.StartAgain}.
-   */
-  private Map<String, String> headers(Request.Start start) {
-    if (!FormatFeature.RUN_HEADERS.isIn(capabilities.format())) {
-      return Map.of();
-    }
+  private static Map<String, String> headers(Request.Start start) {
     return validateHeaders("workflow " + start.workflowId() + " was not started", start.headers());
   }
 
-  /**
-   * Returns the headers for the runs of a schedule.
-   *
-   * @throws RefusedException with code {@code UNAVAILABLE} if it has headers and a member's release
-   *     does not support them
-   */
-  private Map<String, String> headers(Schedule schedule) {
-    if (!schedule.headers().isEmpty()) {
-      capabilities.requireFormat(
-          FormatFeature.RUN_HEADERS.since(),
-          "creating schedule \"" + schedule.id() + "\" with headers");
-    }
+  private static Map<String, String> headers(Schedule schedule) {
     return validateHeaders("schedule " + schedule.id() + " was not created", schedule.headers());
   }
 
@@ -821,14 +720,9 @@ final class Commands {
     return config.envelopes().maxValueBytes(config.limits().maxPayloadBytes());
   }
 
-  /** Moves a large value to the payload store. Before format 5 it stays inline if it fits. */
+  /** Moves a large value to the payload store. */
   private byte[] offload(String id, byte[] json) {
-    if (json.length > config.limits().maxPayloadBytes()) {
-      requireFormatOrFailFast(FormatFeature.PAYLOAD_STORE, "a value of " + json.length + " bytes");
-    }
-    return FormatFeature.PAYLOAD_STORE.isIn(capabilities.format())
-        ? RequestValues.seal(value -> config.envelopes().offload(id, value), json)
-        : json;
+    return RequestValues.seal(value -> config.envelopes().offload(id, value), json);
   }
 
   /**
@@ -836,33 +730,14 @@ final class Commands {
    * plaintext input: the start is rejected until every member can read encrypted values.
    */
   private byte[] sealInput(byte[] json) {
-    byte[] stored = RequestValues.seal(config.envelopes()::sealInput, json);
-    if (Envelopes.isSealed(stored)) {
-      capabilities.requireFormat(FormatFeature.ENCRYPTION.since(), "storing values encrypted");
-    }
-    return stored;
+    return RequestValues.seal(config.envelopes()::sealInput, json);
   }
 
-  /**
-   * Returns a signal payload in its stored form. It stays in plaintext before format 3, because its
-   * run may have started before every member could read encrypted values.
-   */
+  /** Returns a signal payload in its stored form. */
   private byte[] sealSignal(Request.Command request, byte[] json) {
-    return FormatFeature.ENCRYPTION.isIn(capabilities.format())
-        ? RequestValues.seal(
-            value ->
-                FormatFeature.MESSAGE_HASHES.isIn(capabilities.format())
-                    ? config.envelopes().sealMessage(request.requestId(), value)
-                    : config.envelopes().seal(value),
-            offload(request.workflowId(), json))
-        : json;
-  }
-
-  private void checkConditionalChangeSupported(String seen, String what) {
-    if (!seen.isEmpty()) {
-      capabilities.requireFormat(
-          FormatFeature.SCHEDULE_CHANGES.since(), what + " with a check for concurrent changes");
-    }
+    return RequestValues.seal(
+        value -> config.envelopes().sealMessage(request.requestId(), value),
+        offload(request.workflowId(), json));
   }
 
   private Schedule definition(Request.CreateSchedule create) {
@@ -887,8 +762,7 @@ final class Commands {
     Schedule keptInput = storedSchedule;
     List<Schedule.InputWrite> writes =
         new ArrayList<>(storedSchedule == null ? List.of() : storedSchedule.inputWrites());
-    if (FormatFeature.SCHEDULE_INPUT_WRITES.isIn(capabilities.format())
-        && (storedSchedule == null || replace && !repeatsInput(definition, storedSchedule))) {
+    if (storedSchedule == null || replace && !repeatsInput(definition, storedSchedule)) {
       writes.add(new Schedule.InputWrite(nowMs, version));
       // An input that this version misreads is replaced even if it decodes to the same value.
       SchemaChanges changes =
@@ -922,32 +796,7 @@ final class Commands {
             .withQueue(definition.queue())
             .withRunTimeoutMs(definition.runTimeoutMs())
             .withInputWrites(writes);
-    if (definition.window().isLimited() || definition.timingFormat() > Format.FIRST) {
-      String what =
-          "schedule \""
-              + definition.id()
-              + "\" with the timing "
-              + definition.timing()
-              + definition.window().suffix();
-      if (FormatFeature.FULL_CRON_NAMES_AND_STEPS.isIn(definition.timingFormat())) {
-        requireFormatOrFailFast(FormatFeature.FULL_CRON_NAMES_AND_STEPS, what);
-      }
-      capabilities.requireFormat(FormatFeature.EXTENDED_TIMINGS.since(), what);
-    }
-    if (definition.runTimeoutMs() != 0) {
-      capabilities.requireFormat(
-          FormatFeature.SCHEDULE_SUPERVISION.since(),
-          "schedule \"" + definition.id() + "\" with a run timeout");
-    }
-    if (definition.queue() != null) {
-      capabilities.requireFormat(
-          FormatFeature.QUEUES.since(), "schedule \"" + definition.id() + "\" with a queue");
-    }
-    if (replacedSchedule != null && !replacedSchedule.sameAs(schedule)) {
-      capabilities.requireFormat(
-          FormatFeature.SCHEDULE_CHANGES.since(), "changing schedule \"" + definition.id() + "\"");
-    }
-    if (!replace || !FormatFeature.SCHEDULE_CHANGES.isIn(capabilities.format())) {
+    if (!replace) {
       return new Command.CreateSchedule(nowMs, schedule, requestId);
     }
     // The version applies to buffered times, which may have been buffered for a different workflow
@@ -988,7 +837,7 @@ final class Commands {
       return sealInput(json);
     }
     byte[] stored = storedSchedule.input();
-    if (replace && FormatFeature.SCHEDULE_CHANGES.isIn(capabilities.format())) {
+    if (replace) {
       return replacementInput(type, stored, json);
     }
     return isSameInput(type, CURRENT_EDITION, stored, json)
@@ -1119,10 +968,7 @@ final class Commands {
   /** A trigger adds a run, so it must not take the workflow ID of a due time. */
   private long triggerTimeMs(ChangeSchedule trigger) {
     long timeMs = trigger.fromMs();
-    return FormatFeature.EXACT_BACKFILLS.isIn(capabilities.format())
-            && Timings.next(requireSchedule(trigger), timeMs - 1) == timeMs
-        ? timeMs + 1
-        : timeMs;
+    return Timings.next(requireSchedule(trigger), timeMs - 1) == timeMs ? timeMs + 1 : timeMs;
   }
 
   /**
@@ -1213,7 +1059,6 @@ final class Commands {
     RunHead head = info == null ? null : reader.headOrNull(info.slot(), info.run());
     return info != null
         && head != null
-        && FormatFeature.INTERRUPTED_EFFECTS.isIn(capabilities.format())
         && LiveRun.mayBeInEffect(
             head.isAsleep() ? head.activities() : runs.activities(info.run(), Integer.MAX_VALUE));
   }

@@ -27,7 +27,7 @@ import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.RequestIdHeader;
@@ -223,7 +223,12 @@ public final class EngineRequests {
     Request.Command request =
         received instanceof Request.StartAgain again ? resolveRequestId(again) : received;
     boolean forOwner = isForOwner(request);
-    if (!(forOwner ? ownsSlotOf(request) : currentProposer.isLeader())) {
+    if (currentProposer.isUpgrader()) {
+      if (!(request instanceof Request.Announce)) {
+        capabilities.requireFormat(Format.EXECUTABLE, request.shown());
+        throw noLeader(request);
+      }
+    } else if (!(forOwner ? ownsSlotOf(request) : currentProposer.isLeader())) {
       throw noLeader(request);
     }
     RunInfo existingRun = runFoundBy(request);
@@ -284,8 +289,8 @@ public final class EngineRequests {
   }
 
   /**
-   * Gives an outbox start the application's request ID, unless an older node may execute it under
-   * its row ID, or has done so.
+   * Gives an outbox start the application's request ID, unless an older release has executed it
+   * under its row ID.
    */
   private Request.StartAgain resolveRequestId(Request.StartAgain start) {
     String rowId = start.requestId();
@@ -293,10 +298,10 @@ public final class EngineRequests {
     if (requestId == null) {
       return start;
     }
-    boolean isSupported = FormatFeature.OUTBOX_REQUEST_IDS.isIn(capabilities.format());
+
     RunInfo newest = commands.existingRun(start);
     boolean isRowKnown = newest != null && reader.request(newest, rowId).known();
-    return RequestIdHeader.remove(start, isSupported && !isRowKnown ? requestId : rowId);
+    return RequestIdHeader.remove(start, isRowKnown ? rowId : requestId);
   }
 
   private boolean ownsSlotOf(Request.Command request) {

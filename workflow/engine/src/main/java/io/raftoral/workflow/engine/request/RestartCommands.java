@@ -22,7 +22,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
@@ -160,15 +159,13 @@ final class RestartCommands {
      * Returns the copied outcomes of each branch. Timestamps are included only if every member
      * supports them.
      */
-    List<Command.Restart.BranchPrefix> parts(boolean withTimestamps) {
+    List<Command.Restart.BranchPrefix> parts() {
       List<Command.Restart.BranchPrefix> parts = new ArrayList<>();
       outcomes.forEach(
           (branch, list) ->
               parts.add(
                   new Command.Restart.BranchPrefix(
-                      branch,
-                      list,
-                      withTimestamps ? timesMs.getOrDefault(branch, List.of()) : List.of())));
+                      branch, list, timesMs.getOrDefault(branch, List.of()))));
       return parts;
     }
   }
@@ -308,19 +305,15 @@ final class RestartCommands {
               + ", or from a position after their join");
     }
 
-    RestartKeys keys = RestartKeys.getDefaultInstance();
-    if (FormatFeature.STEP_RETRIES.isIn(commands.format())) {
-      KeyInheritance inheritance = new KeyInheritance(reader, source, position);
-      keys = chooseKeys.apply(inheritance, head);
-      keys.getInheritedList().forEach(key -> copy.addBytes(source, key.getSerializedSize()));
-      // A retry renews every total timeout, and a restart only those that have expired.
-      long endMs = keys.getInheritedCount() > 0 ? Long.MAX_VALUE : clock.nowMs();
-      inheritance.timeoutStarts(endMs).forEach(start -> copy.restartTimeout(start, clock.nowMs()));
-    }
-    boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
-    byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
+    KeyInheritance inheritance = new KeyInheritance(reader, source, position);
+    RestartKeys keys = chooseKeys.apply(inheritance, head);
+    keys.getInheritedList().forEach(key -> copy.addBytes(source, key.getSerializedSize()));
+    // A retry renews every total timeout, and a restart only those that have expired.
+    long endMs = keys.getInheritedCount() > 0 ? Long.MAX_VALUE : clock.nowMs();
+    inheritance.timeoutStarts(endMs).forEach(start -> copy.restartTimeout(start, clock.nowMs()));
+    byte[] input = copy.replacementOfInput(source.input());
     byte[] startInput =
-        replacesInputs && source.origin().startInput() != null
+        source.origin().startInput() != null
             ? copy.replacementOfInput(source.startInput())
             : Reencrypted.UNCHANGED;
     return new Command.Restart(
@@ -328,11 +321,11 @@ final class RestartCommands {
         id,
         source.run(),
         version,
-        copy.parts(FormatFeature.RESTART_TIMES.isIn(commands.format())),
+        copy.parts(),
         List.copyOf(copy.signals.values()),
         signalCount,
         request.requestId(),
-        commands.storedRequester(request.by()),
+        Commands.storedRequester(request.by()),
         input,
         startInput,
         keys);
@@ -413,10 +406,7 @@ final class RestartCommands {
   }
 
   private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
-    JournalCopy copy =
-        new JournalCopy(
-            new Reencryption(
-                FormatFeature.ENCRYPTION.isIn(commands.format()) ? envelopes : Envelopes.NONE));
+    JournalCopy copy = new JournalCopy(new Reencryption(envelopes));
     // Read the inbox first: a signal that the run receives meanwhile moves into the journal.
     var _ =
         reader.findSignal(

@@ -17,7 +17,6 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.DecodingErrors;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.CompleteStep.Response;
 import java.util.Arrays;
@@ -36,7 +35,7 @@ record StepCompletion(
     String id = request.workflowId();
     RunInfo.checkId(id);
     Commands.checkName("the id of a request", request.requestId());
-    commands.requireFormatOrFailFast(FormatFeature.SUPPLIED_RESULTS, request.shown());
+
     byte[] json = open(request.json());
     int max = config.limits().maxPayloadBytes();
     if (json.length > max) {

@@ -4,7 +4,6 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
-import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -13,7 +12,6 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.store.DueIndex;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.WaitingStepTable;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.ScheduleSkips;
 import java.time.DateTimeException;
@@ -277,8 +275,7 @@ public final class Scheduler {
    * when the rules change. The check is repeated on each scan until it proposes no correction.
    */
   private void applyZoneRules(long term, long nowMs) {
-    if (!FormatFeature.LAST_DUE_TIME.isIn(capabilities.format())
-        || checkedTerm == term && !haveZonesChanged()) {
+    if (checkedTerm == term && !haveZonesChanged()) {
       return;
     }
     // If the scan fails, the next one must repeat the check.
@@ -344,11 +341,7 @@ public final class Scheduler {
   private Command dueCommand(Schedule schedule, long nowMs, int version) {
     long dueMs = schedule.progress().nextMs();
     long missedMs = nowMs - schedule.catchUpMs() - 1;
-    if (!FormatFeature.LAST_DUE_TIME.isIn(capabilities.format())) {
-      // Release 0.1.0 counts only the first missed time.
-      long nextMs = Timings.next(schedule, Math.max(dueMs, missedMs));
-      return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version);
-    }
+
     Timings.SkippedTimes skippedTimes = Timings.countSkipped(schedule, dueMs, missedMs);
     long nextMs = Timings.next(schedule, skippedTimes.lastMs());
     return new Command.ScheduleDue(
@@ -366,7 +359,7 @@ public final class Scheduler {
     }
     int version = capabilities.scheduleVersion(schedule);
     if (version == ClusterCapabilities.NONE
-        || EditionRollout.isPending(capabilities, schedule.type(), version)) {
+        || capabilities.awaitsAnnouncement(schedule.type(), version)) {
       blocked.add(due);
       if (logFailure) {
         int awaitedVersion = schedule.progress().version();

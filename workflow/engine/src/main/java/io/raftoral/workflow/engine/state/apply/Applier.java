@@ -38,7 +38,6 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
@@ -271,7 +270,7 @@ public final class Applier {
         }
       }
       applied = new SnapshotMetadata(entry.index(), entry.term(), members);
-      if (FormatFeature.LOG_CHECKSUM.isIn(writer.meta.format())) {
+      if (writer.meta.hasLogChecksum()) {
         checksum = checksum.append(entry);
       }
     }

@@ -7,13 +7,13 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,7 @@ final class CheckpointConflicts {
     for (JournalEntry entry : entries) {
       if (entry.outcome() instanceof Outcome.MessageSent sent
           && sent.isCancel()
-          && FormatFeature.QUEUED_ANCESTOR_CANCELLATIONS.isIn(writer.meta.format())
+          && OldLogRule.QUEUED_ANCESTOR_CANCELLATIONS.isIn(writer.meta.format())
           && reachesQueuedAncestor(writer, run, sent.workflowId())) {
         ordered = new ArrayList<>(ordered);
         ordered.remove(entry);

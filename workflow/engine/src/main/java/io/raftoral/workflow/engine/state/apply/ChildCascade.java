@@ -8,11 +8,11 @@ import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -286,7 +286,7 @@ final class ChildCascade {
   private void warnOfUnawaitedChild(ChildVisit visit, OpenRun child) {
     // Older formats must charge the same work as older releases do.
     RunInfo parent =
-        FormatFeature.EDITION_3.isIn(writer.meta.format())
+        OldLogRule.EDITION_3.isIn(writer.meta.format())
             ? writer.info(visit.getSlot(), visit.getParentRun())
             : null;
     if (parent == null) {
@@ -307,7 +307,7 @@ final class ChildCascade {
   /** Only the child's threads know whether it is in a saga. */
   private void warnOfSkippedCompensations(ChildVisit visit, OpenRun child) {
     RunInfo parent = writer.info(visit.getSlot(), visit.getParentRun());
-    if (parent != null && FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(writer.meta.format())) {
+    if (parent != null && OldLogRule.SKIPPED_COMPENSATION_WARNINGS.isIn(writer.meta.format())) {
       writer.deferred.chargeRead(parent.inputBytes());
       writer.warnings.add(
           parent.withoutLargeInput(),

@@ -6,10 +6,10 @@ import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -83,7 +83,7 @@ public final class DeploymentState {
     List<Member> members = members();
     Rollouts before = snapshot.rollouts;
     Rollouts after = before;
-    if (FormatFeature.DEPLOYMENTS.isIn(writer.meta.format()) && !members.isEmpty()) {
+    if (OldLogRule.DEPLOYMENTS.isIn(writer.meta.format()) && !members.isEmpty()) {
       List<Build> builds = members.stream().map(Member::build).toList();
       Rollouts.Since now = new Rollouts.Since(writer.clockMs(), writer.meta.nextRun());
       // Version markers were always active in older formats, so the existing ones stay active.
@@ -94,10 +94,10 @@ public final class DeploymentState {
       if (!after.equals(before)) {
         writer.put(writer.keys.rollouts(), RolloutCodec.encode(after));
       }
-      if (FormatFeature.SCHEMAS.isIn(writer.meta.format())) {
+      if (OldLogRule.SCHEMAS.isIn(writer.meta.format())) {
         schemas.update(members, now);
       }
-      if (FormatFeature.EXPORTERS.isIn(writer.meta.format())) {
+      if (OldLogRule.EXPORTERS.isIn(writer.meta.format())) {
         writer.exporters.onAnnounced(
             ExportProgress.announcedBy(
                 announcements.values().stream().filter(each -> isMember(each.node()))));
@@ -130,7 +130,7 @@ public final class DeploymentState {
   private boolean isMember(long node) {
     NodeTypes announced = announcements.get(node);
     boolean standby =
-        FormatFeature.RECOVERY.isIn(writer.meta.format())
+        OldLogRule.RECOVERY.isIn(writer.meta.format())
             && announced != null
             && announced.announcement().isStandby();
     return configuration.voters().contains(node)

@@ -2,13 +2,13 @@ package io.raftoral.workflow.engine.state.apply;
 
 import io.raftoral.proto.v1.WorkflowProto.InboxTransfer;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -125,6 +125,6 @@ final class InboxTransfers {
   /** Completions end with their run, so nothing would ever receive their responses. */
   private boolean isCarried(InboxEntry entry) {
     return !CompletionToken.isResponse(entry.name())
-        || !FormatFeature.COMPLETION_CLEANUP.isIn(writer.meta.format());
+        || !OldLogRule.COMPLETION_CLEANUP.isIn(writer.meta.format());
   }
 }

@@ -3,10 +3,10 @@ package io.raftoral.workflow.engine.state.apply;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec.RequestRecord;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -37,7 +37,7 @@ record RecentRequests(StateWriter writer) {
   }
 
   private boolean isInFormat() {
-    return FormatFeature.DEFERRED_WORK.isIn(writer.meta.format());
+    return OldLogRule.DEFERRED_WORK.isIn(writer.meta.format());
   }
 
   /** Visits at least the newest {@code count} requests, in any order. */

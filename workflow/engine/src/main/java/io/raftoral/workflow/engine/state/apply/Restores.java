@@ -5,13 +5,13 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.IdFilter;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -35,16 +35,16 @@ public final class Restores {
       KeyLayout keys, StateStore store, boolean hold, String clusterId) {
     StateWriter writer = new StateWriter(keys, store, new IdFilter());
     writer.load();
-    if (!FormatFeature.RECOVERY.isIn(writer.meta.format())) {
+    if (!OldLogRule.RECOVERY.isIn(writer.meta.format())) {
       if (!hold) {
         return writer.recovery;
       }
-      if (!FormatFeature.SCHEMAS.isIn(writer.meta.format())) {
+      if (!OldLogRule.SCHEMAS.isIn(writer.meta.format())) {
         // The new format would read these as builds without version markers or schemas.
         writer.nodes().forEach(node -> writer.delete(keys.node(node.node())));
       }
       // Older releases would ignore the hold, but refuse to open this format.
-      writer.raiseFormat(FormatFeature.RECOVERY.since(), clusterId);
+      writer.raiseFormat(OldLogRule.RECOVERY.since(), clusterId);
     }
     RecoveryState.Builder next = writer.recovery.toBuilder();
     // A cluster that holds everything has executed nothing, so its lost interval still applies.

@@ -3,11 +3,11 @@ package io.raftoral.workflow.engine.state.apply;
 import com.google.protobuf.ByteString;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.RunInfo.Origin;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.List;
 
 /**
@@ -30,15 +30,13 @@ final class RunTimeouts {
 
   /** The timeout to store with a new run. */
   long timeoutToStore(long timeoutMs) {
-    return !FormatFeature.STORED_TIMEOUTS.isIn(writer.meta.format())
-        ? Origin.NO_DEADLINE
-        : timeoutMs;
+    return !OldLogRule.STORED_TIMEOUTS.isIn(writer.meta.format()) ? Origin.NO_DEADLINE : timeoutMs;
   }
 
   /** The timeout to store with a run that continues or restarts {@code run}. */
   long inheritedTimeoutMs(RunInfo run) {
     Origin origin = run.origin();
-    if (!FormatFeature.STORED_TIMEOUTS.isIn(writer.meta.format())
+    if (!OldLogRule.STORED_TIMEOUTS.isIn(writer.meta.format())
         || origin.timeoutMs() != Origin.NO_DEADLINE) {
       return origin.timeoutMs();
     }

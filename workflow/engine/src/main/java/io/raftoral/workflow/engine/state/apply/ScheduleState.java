@@ -7,12 +7,12 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.ScheduleSkips;
 import java.time.Instant;
@@ -68,7 +68,7 @@ final class ScheduleState {
     }
     // Before format 7 only the event has the skips, so that the leader can still log them.
     Schedule stored =
-        FormatFeature.SCHEDULE_SUPERVISION.isIn(writer.meta.format())
+        OldLogRule.SCHEDULE_SUPERVISION.isIn(writer.meta.format())
             ? after
             : withSkips(after, ScheduleSkips.NONE);
     writer.put(writer.keys.schedule(id), stored.encode().toByteArray());
@@ -106,7 +106,7 @@ final class ScheduleState {
     } else if (!c.expectedRevision().isEmpty()
         && (existing == null || !existing.isAs(c.expectedRevision(), false))) {
       status = Applied.RequestStatus.SCHEDULE_CHANGED;
-    } else if (FormatFeature.SCHEDULE_QUEUE_CHECKS.isIn(writer.meta.format())
+    } else if (OldLogRule.SCHEDULE_QUEUE_CHECKS.isIn(writer.meta.format())
         && !missingQueue(definition).isEmpty()) {
       status = Applied.RequestStatus.QUEUE_GONE;
     } else if (c.replace() && isBackfilling(definition.id())) {
@@ -189,7 +189,7 @@ final class ScheduleState {
       return;
     }
     Schedule.Progress progress = schedule.progress();
-    boolean isExact = FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format());
+    boolean isExact = OldLogRule.EXACT_BACKFILLS.isIn(writer.meta.format());
     boolean isTrigger = isExact && c.isTrigger() && !c.requestId().isEmpty();
     if (isTrigger && triggers.contains(c.id(), c.requestId())) {
       writer.events.add(
@@ -291,7 +291,7 @@ final class ScheduleState {
    * @param timesMs the times that were started, buffered or skipped between the two states
    */
   private Schedule recordDropped(Schedule before, Schedule after, List<Long> timesMs) {
-    if (timesMs.isEmpty() || !FormatFeature.DROPPED_DUE_TIMES.isIn(writer.meta.format())) {
+    if (timesMs.isEmpty() || !OldLogRule.DROPPED_DUE_TIMES.isIn(writer.meta.format())) {
       return after;
     }
     List<Long> dropped =
@@ -305,7 +305,7 @@ final class ScheduleState {
 
   /** Whether a run in the queue already stands for a trigger, so that dropping one is no loss. */
   private boolean deduplicatesTriggers(Schedule schedule) {
-    return FormatFeature.DEDUPLICATED_TRIGGERS.isIn(writer.meta.format())
+    return OldLogRule.DEDUPLICATED_TRIGGERS.isIn(writer.meta.format())
         && queues.deduplicationKeyHolder(schedule.queue()) != null;
   }
 
@@ -361,7 +361,7 @@ final class ScheduleState {
         schedule.with(
             withLastDueTime(
                 schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
-    if (FormatFeature.SCHEDULE_RERUNS.isIn(writer.meta.format())) {
+    if (OldLogRule.SCHEDULE_RERUNS.isIn(writer.meta.format())) {
       // An older format may have missed the end of the run that these were waiting for.
       advancedSchedule = startBuffered(advancedSchedule);
     }
@@ -379,7 +379,7 @@ final class ScheduleState {
    * store the same.
    */
   private Schedule.Progress withLastDueTime(Schedule.Progress progress, long passedMs) {
-    return !FormatFeature.LAST_DUE_TIME.isIn(writer.meta.format())
+    return !OldLogRule.LAST_DUE_TIME.isIn(writer.meta.format())
         ? progress
         : progress.passed(passedMs);
   }
@@ -429,7 +429,7 @@ final class ScheduleState {
         schedule.overlap() == OverlapPolicy.CANCEL_OTHER
             || schedule.overlap() == OverlapPolicy.TERMINATE_OTHER;
     if (endsOther
-        && FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format())
+        && OldLogRule.EXACT_BACKFILLS.isIn(writer.meta.format())
         && hasRun(schedule, atMs)) {
       // A backfill has started this time's run early, so nothing would replace the open run.
       return schedule;
@@ -457,7 +457,7 @@ final class ScheduleState {
   }
 
   private Schedule backfill(Schedule schedule, long atMs) {
-    if (FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format()) && isHandled(schedule, atMs)) {
+    if (OldLogRule.EXACT_BACKFILLS.isIn(writer.meta.format()) && isHandled(schedule, atMs)) {
       return schedule;
     }
     boolean free = openRun(schedule) == null && schedule.progress().waiting().isEmpty();
@@ -525,7 +525,7 @@ final class ScheduleState {
   private Schedule recordEnd(Schedule schedule, RunInfo run) {
     RunHead head = writer.headOrNull(run.slot(), run.run());
     Instant due = run.dueTime().orElse(null);
-    return !FormatFeature.SCHEDULE_RESULTS.isIn(writer.meta.format()) || head == null || due == null
+    return !OldLogRule.SCHEDULE_RESULTS.isIn(writer.meta.format()) || head == null || due == null
         ? schedule
         : schedule.with(
             schedule

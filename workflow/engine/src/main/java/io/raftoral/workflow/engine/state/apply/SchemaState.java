@@ -2,10 +2,10 @@ package io.raftoral.workflow.engine.state.apply;
 
 import io.raftoral.workflow.engine.state.codec.RolloutCodec;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.model.SchemaHistory;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +70,7 @@ public final class SchemaState {
   }
 
   Schemas snapshot(List<DeploymentState.Member> members) {
-    return !FormatFeature.SCHEMAS.isIn(writer.meta.format())
+    return !OldLogRule.SCHEMAS.isIn(writer.meta.format())
         ? Schemas.NONE
         : new Schemas(Map.copyOf(histories), announced(members));
   }

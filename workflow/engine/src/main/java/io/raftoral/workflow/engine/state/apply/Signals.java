@@ -18,6 +18,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Lineage;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -29,7 +30,6 @@ import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateReader.RequestState;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.WarningCodec;
@@ -270,7 +270,7 @@ public final class Signals {
   /** A new run would deliver such a message, which is probably a loop's next one. */
   private void warnIfOnlyKnownThroughReuse(RunInfo info, Command.Signal s) {
     Lineage lineage = info.lineage();
-    if (FormatFeature.FORGETFUL_CONTINUATIONS.isIn(writer.meta.format())
+    if (OldLogRule.FORGETFUL_CONTINUATIONS.isIn(writer.meta.format())
         && lineage.isContinuation()
         && lineage.previous() != lineage.first()
         && writer.request(info.slot(), info.run(), s.requestId()) == null
@@ -519,10 +519,9 @@ public final class Signals {
     run.asks(
         run.asks()
             .withCancelRequested(
-                reason,
-                FormatFeature.RUN_WARNINGS.isIn(writer.meta.format()) ? writer.clockMs() : 0));
+                reason, OldLogRule.RUN_WARNINGS.isIn(writer.meta.format()) ? writer.clockMs() : 0));
     writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
-    if (first && FormatFeature.CANCEL_PROPAGATION.isIn(writer.meta.format())) {
+    if (first && OldLogRule.CANCEL_PROPAGATION.isIn(writer.meta.format())) {
       cascade.visitChildren(run);
     }
   }
@@ -550,7 +549,7 @@ public final class Signals {
     } else if (!run.asks().timedOut()) {
       run.asks(run.asks().withTimedOut());
       requestCancel(run, Outcome.Ended.TIMEOUT_REASON);
-    } else if (FormatFeature.OVERDUE_CLEANUP_WARNINGS.isIn(writer.meta.format())) {
+    } else if (OldLogRule.OVERDUE_CLEANUP_WARNINGS.isIn(writer.meta.format())) {
       e.warnings().forEach(warning -> writer.warnings.add(run.info, warning));
     }
   }
@@ -583,7 +582,7 @@ public final class Signals {
     long position = run.branch(BranchPath.MAIN).next();
     ByteString outcome =
         ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Ended(status, result)));
-    if (effectInFlight && FormatFeature.INTERRUPTED_EFFECTS.isIn(writer.meta.format())) {
+    if (effectInFlight && OldLogRule.INTERRUPTED_EFFECTS.isIn(writer.meta.format())) {
       outcome =
           OutcomeCodec.addNotes(outcome, EntryNotes.newBuilder().setEffectInFlight(true).build());
     }

@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.model.CommandHash;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.model.Lineage;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
@@ -27,7 +28,6 @@ import io.raftoral.workflow.engine.state.store.StateReader.RequestState;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.util.List;
@@ -147,7 +147,7 @@ final class Starts {
   private void warnIfSignalDiffers(Command.StartWithOptions command, RunInfo run) {
     RequestFingerprint fingerprint =
         RequestFingerprint.of(false, command.signal(), command.value());
-    if (FormatFeature.DROPPED_SIGNAL_WARNINGS.isIn(writer.meta.format())
+    if (OldLogRule.DROPPED_SIGNAL_WARNINGS.isIn(writer.meta.format())
         && signals.classifyDuplicate(run, command.requestId(), fingerprint)
             == Applied.RequestStatus.REUSED) {
       writer.warnings.add(
@@ -414,7 +414,7 @@ final class Starts {
     }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
-    if (FormatFeature.REOPENED_COMPLETIONS.isIn(writer.meta.format())) {
+    if (OldLogRule.REOPENED_COMPLETIONS.isIn(writer.meta.format())) {
       signals.reopenCompletions(run.info, r);
     }
     r.keys()
@@ -436,7 +436,7 @@ final class Starts {
 
   /** Whether the restart only gives a held run new operation keys, and revokes no decision. */
   private boolean continuesHeldRun(Command.Restart r, OpenRun source) {
-    return FormatFeature.HELD_CANCELLATIONS.isIn(writer.meta.format())
+    return OldLogRule.HELD_CANCELLATIONS.isIn(writer.meta.format())
         && writer.isHeld(writer.recovery, r.workflowId())
         && r.prefixes().stream().mapToLong(prefix -> prefix.outcomes().size()).sum()
             == source.checkpoints();
@@ -501,7 +501,7 @@ final class Starts {
    * A restart settles none of the steps that it copies, so their warnings stay with the new run.
    */
   private void keepUnknownOutcomes(RunInfo run, ByteString copied) {
-    if (FormatFeature.STEP_RETRIES.isIn(writer.meta.format())) {
+    if (OldLogRule.STEP_RETRIES.isIn(writer.meta.format())) {
       OutcomeCodec.decodeTag(copied).notes().getWarningsList().stream()
           .filter(each -> each.getKind().equals(RunWarning.OUTCOME_UNKNOWN))
           .forEach(each -> writer.warnings.add(run, WarningCodec.decode(each)));

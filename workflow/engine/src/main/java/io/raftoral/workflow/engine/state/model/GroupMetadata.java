@@ -29,6 +29,11 @@ public record GroupMetadata(
   public static final GroupMetadata EMPTY =
       new GroupMetadata(Format.FIRST, SnapshotMetadata.EMPTY, 0, 1, 0, 0, 0, "");
 
+  /** Whether applied entries are added to the running checksum. */
+  public boolean hasLogChecksum() {
+    return OldLogRule.LOG_CHECKSUM.isIn(format);
+  }
+
   public GroupMetadata withApplied(SnapshotMetadata changed) {
     return new GroupMetadata(
         format, changed, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);

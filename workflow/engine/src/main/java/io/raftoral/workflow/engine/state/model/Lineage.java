@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.state.model;
 import static io.raftoral.workflow.engine.state.model.RunInfo.Origin.NO_RUN;
 
 import io.raftoral.workflow.base.RecordedRule;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -42,7 +41,7 @@ public record Lineage(
         withChildren ? run.family() : NO_RUN,
         firstAfter(run, format),
         NO_RUN,
-        FormatFeature.FORGETFUL_CONTINUATIONS.isIn(format)
+        OldLogRule.FORGETFUL_CONTINUATIONS.isIn(format)
             ? rememberedByContinuation(run)
             : run.lineage().remembered);
   }
@@ -66,9 +65,9 @@ public record Lineage(
     return new Lineage(
         source.run(),
         source.run(),
-        FormatFeature.RUN_CHAINS.isIn(format) ? source.family() : NO_RUN,
+        OldLogRule.RUN_CHAINS.isIn(format) ? source.family() : NO_RUN,
         firstAfter(source, format),
-        FormatFeature.LINEAGES.isIn(format) ? originalOf(source) : NO_RUN,
+        OldLogRule.LINEAGES.isIn(format) ? originalOf(source) : NO_RUN,
         rememberedAfter(source, format));
   }
 
@@ -78,13 +77,13 @@ public record Lineage(
   }
 
   private static long firstAfter(RunInfo run, int format) {
-    return FormatFeature.LINEAGES.isIn(format) && run.lineage().isStart()
+    return OldLogRule.LINEAGES.isIn(format) && run.lineage().isStart()
         ? run.run()
         : run.lineage().first;
   }
 
   private static List<Long> rememberedAfter(RunInfo run, int format) {
-    return FormatFeature.LINEAGES.isIn(format)
+    return OldLogRule.LINEAGES.isIn(format)
         ? requestWindow(run).stream().limit(MAX_REMEMBERED).toList()
         : List.of();
   }

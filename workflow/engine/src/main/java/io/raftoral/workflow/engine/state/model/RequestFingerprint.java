@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.state.model;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.MessageHash;
 import io.raftoral.workflow.payload.ValueReference;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -58,10 +57,10 @@ public record RequestFingerprint(int summary, MessageHash value) {
 
   /** Returns the parts that a group of this format stores. */
   public RequestFingerprint storedIn(int format) {
-    if (FormatFeature.MESSAGE_HASHES.isIn(format)) {
+    if (OldLogRule.MESSAGE_HASHES.isIn(format)) {
       return this;
     }
-    return FormatFeature.REQUEST_DETAILS.isIn(format)
+    return OldLogRule.REQUEST_DETAILS.isIn(format)
         ? new RequestFingerprint(summary, MessageHash.NONE)
         : UNKNOWN;
   }

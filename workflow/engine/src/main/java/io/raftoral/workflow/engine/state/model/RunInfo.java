@@ -8,7 +8,6 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -499,7 +498,7 @@ public record RunInfo(
         : parent == lineage().family()
             && lineage().isRestart()
             && (isSinceRestartSource(child.run, childFormat)
-                || (FormatFeature.EXACT_CHILDREN.isIn(childFormat)
+                || (RecordedRule.EXACT_CHILDREN.isIn(childFormat)
                     && isSinceRestartSource(child.lineage().first(), childFormat)));
   }
 
@@ -509,7 +508,7 @@ public record RunInfo(
    */
   private boolean isSinceRestartSource(long other, int childFormat) {
     boolean spansRestarts =
-        FormatFeature.CHILDREN_OF_DELETED_RESTARTS.isIn(childFormat)
+        RecordedRule.CHILDREN_OF_DELETED_RESTARTS.isIn(childFormat)
             && has(RecordedRule.EXCLUSIVE_CHILD_IDS)
             && lineage().original() != Origin.NO_RUN;
     return other > (spansRestarts ? lineage().original() : lineage().restartOf()) && other < run;

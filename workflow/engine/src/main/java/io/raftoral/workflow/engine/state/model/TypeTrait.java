@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.state.model;
 
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,7 +26,7 @@ public enum TypeTrait {
 
   /** Returns the newest edition that a run can have in a format. */
   public static int newestEdition(int format) {
-    return FormatFeature.EDITION_3.isIn(format) ? 3 : FormatFeature.EDITIONS.isIn(format) ? 2 : 1;
+    return OldLogRule.EDITION_3.isIn(format) ? 3 : OldLogRule.EDITIONS.isIn(format) ? 2 : 1;
   }
 
   /** Returns the oldest edition that the members declare for each type, unless that is 1. */

@@ -2,8 +2,8 @@ package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -58,7 +58,7 @@ public final class DeferredWork {
   }
 
   public boolean isLimited() {
-    return FormatFeature.DEFERRED_WORK.isIn(writer.meta.format());
+    return OldLogRule.DEFERRED_WORK.isIn(writer.meta.format());
   }
 
   public void renewBudget() {

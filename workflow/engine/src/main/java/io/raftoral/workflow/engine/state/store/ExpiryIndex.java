@@ -9,9 +9,9 @@ import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.ExpiryPartition;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.FormatFeature;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -54,7 +54,7 @@ public final class ExpiryIndex {
   }
 
   boolean isTimeOrdered() {
-    return FormatFeature.EXPIRY_INDEX.isIn(writer.meta.format());
+    return OldLogRule.EXPIRY_INDEX.isIn(writer.meta.format());
   }
 
   /** Indexes a run that has just finished. */

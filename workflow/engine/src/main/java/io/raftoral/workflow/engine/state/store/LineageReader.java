@@ -1,10 +1,10 @@
 package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.FormatFeature;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the links of {@link Lineage}s through the stored runs, any of which may be deleted. */
@@ -111,7 +111,7 @@ public final class LineageReader {
     }
     // The appliers of older releases count every child of the ID.
     boolean countsAll =
-        newest.lineage().wasRestarted() && !FormatFeature.EXACT_CHILDREN.isIn(newest.format());
+        newest.lineage().wasRestarted() && !RecordedRule.EXACT_CHILDREN.isIn(newest.format());
     return countsAll || newest.isParentOf(child) ? newest : null;
   }
 }

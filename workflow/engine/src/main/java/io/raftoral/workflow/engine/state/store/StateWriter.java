@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -22,7 +23,6 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.ByteBuffer;
@@ -437,7 +437,7 @@ public final class StateWriter extends StateReader {
    */
   public void raiseFormat(int format, String clusterId) {
     boolean hasHadRuns = meta.nextRun() != GroupMetadata.EMPTY.nextRun();
-    if (hasHadRuns && !FormatFeature.UNINDEXED_TIMERS.isIn(meta.format())) {
+    if (hasHadRuns && !OldLogRule.UNINDEXED_TIMERS.isIn(meta.format())) {
       for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
         KeyLayout.Range timers = keys.timers(slot);
         boolean[] any = {false};
@@ -453,9 +453,7 @@ public final class StateWriter extends StateReader {
         }
       }
     }
-    if (!expiry.isTimeOrdered()
-        && FormatFeature.EXPIRY_INDEX.isIn(format)
-        && meta.endedRuns() > 0) {
+    if (!expiry.isTimeOrdered() && OldLogRule.EXPIRY_INDEX.isIn(format) && meta.endedRuns() > 0) {
       expiry.setMigrationCursor(0, 0);
     }
     meta = meta.withFormat(format, clusterId);
@@ -470,7 +468,7 @@ public final class StateWriter extends StateReader {
    */
   public long updateTimer(
       RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
-    boolean indexed = !FormatFeature.UNINDEXED_TIMERS.isIn(meta.format());
+    boolean indexed = !OldLogRule.UNINDEXED_TIMERS.isIn(meta.format());
     if (indexed && before.timerDeadlineMs() != BranchHead.NO_TIMER) {
       delete(
           keys.timer(info.slot(), before.timerDeadlineMs(), info.run(), branch, before.next() - 1));
@@ -554,8 +552,8 @@ public final class StateWriter extends StateReader {
     int format = runFormat(type, version);
     int edition = Math.min(editions.getOrDefault(key, 1), TypeTrait.newestEdition(format));
     return new ExecutionRules(
-        FormatFeature.COOPERATIVE_RUNS.isIn(format) && cooperativeTypes.contains(key),
-        FormatFeature.EDITIONS.isIn(format) ? edition : ExecutionRules.BEFORE_EDITIONS,
+        OldLogRule.COOPERATIVE_RUNS.isIn(format) && cooperativeTypes.contains(key),
+        OldLogRule.EDITIONS.isIn(format) ? edition : ExecutionRules.BEFORE_EDITIONS,
         RecordedRule.JOURNAL_FORMAT.isIn(format) ? format : 0);
   }
 
@@ -628,7 +626,7 @@ public final class StateWriter extends StateReader {
    * {@code continueAsNew} chain.
    */
   private byte[] encodeIdRecord(RunInfo newest) {
-    if (!FormatFeature.RUN_CHAINS.isIn(meta.format())) {
+    if (!OldLogRule.RUN_CHAINS.isIn(meta.format())) {
       return ByteBuffer.allocate(Long.BYTES).putLong(newest.run()).array();
     }
     long first =
@@ -765,7 +763,7 @@ public final class StateWriter extends StateReader {
         new Applied.Ended(
             info, status, result, entryTerm, Math.max(0, clockMs() - info.startedMs()), release));
     String schedule =
-        FormatFeature.SCHEDULE_RERUNS.isIn(meta.format()) ? info.scheduleOfId() : origin.schedule();
+        OldLogRule.SCHEDULE_RERUNS.isIn(meta.format()) ? info.scheduleOfId() : origin.schedule();
     if (!schedule.isEmpty() && status != RunStatus.CONTINUED_AS_NEW) {
       endedScheduledRuns.add(info);
     }

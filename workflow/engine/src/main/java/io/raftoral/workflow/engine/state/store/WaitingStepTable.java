@@ -8,12 +8,12 @@ import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -79,7 +79,7 @@ public final class WaitingStepTable {
     return attempt.awaitsOperator()
         || attempt.handling() != null
             && attempt.handling().allowsRetry()
-            && FormatFeature.FAILING_STEPS.isIn(format);
+            && OldLogRule.FAILING_STEPS.isIn(format);
   }
 
   /** Accounts for an entry that was added to a journal at {@code timeMs}. */
@@ -94,7 +94,7 @@ public final class WaitingStepTable {
     } else if (!run.asks().steps().getHasWaited() || !mayChangeRecord(outcome)) {
       return;
     } else if (mayEndHandler(run.info, outcome)
-        && FormatFeature.FAILING_STEPS.isIn(writer.meta.format())) {
+        && OldLogRule.FAILING_STEPS.isIn(writer.meta.format())) {
       return;
     }
     byte[] key = writer.keys.waitingStep(run.info.run(), branch);
@@ -158,7 +158,7 @@ public final class WaitingStepTable {
     FailureHandling handling = failed.handling();
     if (handling == null
         || !(failed.result() instanceof Result.Failure failure)
-        || !FormatFeature.FAILING_STEPS.isIn(writer.meta.format())) {
+        || !OldLogRule.FAILING_STEPS.isIn(writer.meta.format())) {
       return step.build();
     }
     WaitingStep earlier =

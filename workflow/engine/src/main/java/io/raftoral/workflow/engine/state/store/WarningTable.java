@@ -6,9 +6,9 @@ import io.raftoral.proto.v1.WorkflowProto.RunWarnings;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.OldLogRule;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ public final class WarningTable {
   }
 
   public void add(RunInfo run, RunWarning warning) {
-    if (!FormatFeature.RUN_WARNINGS.isIn(writer.meta.format())) {
+    if (!OldLogRule.RUN_WARNINGS.isIn(writer.meta.format())) {
       return;
     }
     RunWarnings record = recordOf(run);
@@ -131,7 +131,7 @@ public final class WarningTable {
     RunInfo.Origin origin = parent.origin();
     if (origin.lineage().family() == RunInfo.Origin.NO_RUN
         || !origin.lineage().isContinuation()
-        || !FormatFeature.INHERITED_CHILD_COUNTS.isIn(writer.meta.format())) {
+        || !OldLogRule.INHERITED_CHILD_COUNTS.isIn(writer.meta.format())) {
       return;
     }
     byte[] key = writer.keys.inheritedChildren(parent.slot(), parent.family());
