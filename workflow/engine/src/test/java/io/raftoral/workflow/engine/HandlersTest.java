@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
-import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.ReplicatedVar;
@@ -349,9 +348,9 @@ class HandlersTest extends Scenarios {
     testCluster.settle();
     send(testCluster, "note", "n", "x", true);
     unblock(testCluster);
-    assertThat(testCluster.engine(1).waits().awaitUpdate("w", "n"))
-        .isCompletedWithValueMatching(
-            answer -> text(answer).equals(LimitExceededException.class.getName()));
+    assertThat(testCluster.engine(1).waits().awaitUpdate("w", "n").exceptionNow())
+        .as("the journal has no capacity for an answer")
+        .hasMessageContaining("has ended without answering the update");
     for (int node = 1; node <= 3; node++) {
       RunDescription run = testCluster.describe(node, "w");
       assertThat(run.result()).isEqualTo("\"done\"");
