@@ -209,11 +209,11 @@ class MisbehaviourTest {
                     .withTimeout(Duration.ofHours(1))
                     .call();
               } catch (LimitExceededException tooLarge) {
-                return context
+                context
                     .sideEffect("cyclic", CyclicValue.class, effect -> new CyclicValue())
                     .withTimeout(Duration.ofHours(1))
-                    .call()
-                    .toString();
+                    .call();
+                return "written";
               }
             });
     for (int node = 1; node <= 3; node++) {
