@@ -4,6 +4,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,6 +46,7 @@ public final class Orders {
         "order", 1, Order.class, String.class, (context, order) -> run(context, order, active));
   }
 
+  @AllowNondeterminism(reason = "A follower diverges on purpose, so that the console shows it")
   private String run(WorkflowContext context, Order order, BooleanSupplier active) {
     String id = context.workflowId();
     ReplicatedVar<Integer> cents = context.replicated("cents", Integer.class, 0);

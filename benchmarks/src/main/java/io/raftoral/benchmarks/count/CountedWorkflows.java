@@ -11,6 +11,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.node.Measurements;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,6 +67,9 @@ final class CountedWorkflows implements AutoCloseable {
         "counted", 1, Work.class, Integer.class, (context, work) -> run(context, work, active));
   }
 
+  @AllowNondeterminism(
+      reason = "The pauses only pace the owner; every replica records the same operations",
+      rules = {"io", "sleep"})
   private int run(WorkflowContext context, Work work, BooleanSupplier active) {
     String value = value(work.valueBytes());
     ReplicatedVar<String> variable = context.replicated("v", String.class, "");
