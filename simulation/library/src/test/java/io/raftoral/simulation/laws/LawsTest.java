@@ -100,7 +100,7 @@ class LawsTest {
   void theChecksDetectTheKnownFaultsOfStoredEdition1Runs(
       Rule rule, String line, @TempDir Path directory) {
     Case known = Case.parse("ONE_NODE PLAIN REBUILD RETURN " + line);
-    String source = ProgramSource.render(known.program, new Dialect(false, false, true), null);
+    String source = ProgramSource.renderOld(known.program, new Dialect(false, false, true));
     Class<?> compiled = Builds.compile(List.of(source), directory).getFirst();
     Explorer explorer =
         new Explorer(new Builds(known.program, compiled, compiled), OldRules.EDITION_1);

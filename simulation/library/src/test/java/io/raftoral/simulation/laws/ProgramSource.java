@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Renders a program as an annotated class. */
 final class ProgramSource {
   /**
-   * The habits of a program's author. Programs for older releases lack some of today's, and
-   * suppress the lint's findings about that.
+   * The habits of a program's author. Programs for older releases may lack today's.
    *
    * @param shieldsCleanup whether {@code finally} blocks are shielded
    * @param statesRetry whether steps with a single attempt say so
@@ -128,11 +127,16 @@ final class ProgramSource {
 
   /** Returns the class without a package declaration. The first build has no {@code change}. */
   static String render(Program program, @Nullable Change change) {
-    return render(program, Dialect.CURRENT, change);
+    return new ProgramSource()
+        .renderClass(program, Dialect.CURRENT, change)
+        .replace("$SUPPRESSION", "");
   }
 
-  static String render(Program program, Dialect dialect, @Nullable Change change) {
-    return new ProgramSource().renderClass(program, dialect, change);
+  /** Returns a class that was written for an older release, and suppresses the lint's findings. */
+  static String renderOld(Program program, Dialect dialect) {
+    return new ProgramSource()
+        .renderClass(program, dialect, null)
+        .replace("$SUPPRESSION", SUPPRESSION);
   }
 
   private String renderClass(Program program, Dialect dialect, @Nullable Change change) {
@@ -152,7 +156,6 @@ final class ProgramSource {
 
     String source =
         (CLASS + members)
-            .replace("$SUPPRESSION", dialect.equals(Dialect.CURRENT) ? "" : SUPPRESSION)
             .replace("$NOTES", dialect.recordsNotes ? "@Replicated " : "")
             .replace("$INITIALIZE", initialize)
             .replace("$DISPATCH", dispatch)
