@@ -143,12 +143,12 @@ class RetentionTest {
 
   @Test
   @Tag("long")
-  void deletionKeepsUpWithRunsThatFinishFasterThanItsBaseRate() {
+  void deletionKeepsUpWithAHighCompletionRate() {
     TestCluster singleNode =
         program.on(TestCluster.of(1, config -> config.withRetentionMs(1_000), program.type));
     singleNode.elect(1);
     singleNode.settle();
-    // 8,000 runs per second, where the base rate is 3,200.
+    // 8,000 runs per second.
     for (int round = 0; round < 250; round++) {
       for (int i = 0; i < 80; i++) {
         singleNode.submit("program", round + "-" + i, "\"a\"");
