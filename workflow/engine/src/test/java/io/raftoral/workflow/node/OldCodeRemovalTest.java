@@ -12,6 +12,7 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * code into account.
  */
 @Timeout(120)
+@AllowNondeterminism(reason = "a flag stands for a deployment", rules = "static-state")
 class OldCodeRemovalTest {
   private static final RunFilter NEEDS_OLD_CODE = RunFilter.ALL.withUnchanged("sms");
 

@@ -25,12 +25,7 @@ class RegisteredValuesTest {
               1,
               new TypeRef<List<Animal>>() {},
               new TypeRef<String>() {},
-              (context, animals) ->
-                  String.valueOf(
-                      context
-                          .sideEffect("free", BitSet.class, call -> new BitSet())
-                          .withTimeout(Duration.ofMinutes(10))
-                          .call()))
+              (_, animals) -> String.valueOf(animals))
           .withQuery("later", CompletableFuture.class, (run, none) -> new CompletableFuture<>());
 
   private static final WorkflowType<String, String> VALID_WORKFLOW = FineWorkflow.TYPE;
@@ -41,17 +36,31 @@ class RegisteredValuesTest {
         WorkflowType.of("fine", 1, String.class, String.class, (context, text) -> text);
   }
 
+  private static final class LossyStep {
+    static final WorkflowType<String, String> TYPE =
+        WorkflowType.of(
+            "step",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                String.valueOf(
+                    context
+                        .sideEffect("free", BitSet.class, _ -> new BitSet())
+                        .withTimeout(Duration.ofMinutes(10))
+                        .call()));
+  }
+
   private static final class Clock {
     static final WorkflowType<String, Long> TYPE =
         WorkflowType.of("clock", 1, String.class, Long.class, (context, text) -> System.nanoTime());
   }
 
   @Test
-  void nonDeterministicCodeIsAnErrorOnRequest() {
-    NodeBuilder node = Raftoral.node("n1");
-    assertThat(node.register(Clock.TYPE)).isSameAs(node);
-    assertThatThrownBy(
-            () -> Raftoral.node("n1").lint(LintPolicy.parse("clock=error")).register(Clock.TYPE))
+  void nonDeterministicCodeIsAnErrorUnlessThePolicyAllowsIt() {
+    NodeBuilder lenient = Raftoral.node("n1").lint(LintPolicy.parse("clock=warning"));
+    assertThat(lenient.register(Clock.TYPE)).isSameAs(lenient);
+    assertThatThrownBy(() -> Raftoral.node("n1").register(Clock.TYPE))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageStartingWith("workflow type clock version 1 is not deterministic:")
         .hasMessageContaining(
@@ -60,21 +69,28 @@ class RegisteredValuesTest {
   }
 
   @Test
-  void aWorkflowWithLossyValuesStillRegistersByDefault() {
-    NodeBuilder node = Raftoral.node("n1");
+  void aWorkflowWithLossyValuesRegistersIfThePolicyAllowsIt() {
+    NodeBuilder node = Raftoral.node("n1").lint(LintPolicy.parse("value=warning"));
     assertThat(node.register(LOSSY_WORKFLOW)).isSameAs(node);
   }
 
   @Test
-  void strictRegistrationReportsAllErrorsTogether() {
-    NodeBuilder strict = Raftoral.node("n1").lint(LintPolicy.parse("error"));
-    assertThat(strict.register(VALID_WORKFLOW)).isSameAs(strict);
-    assertThatThrownBy(() -> strict.register(LOSSY_WORKFLOW))
+  void allLossyDeclaredTypesAreReportedTogether() {
+    NodeBuilder node = Raftoral.node("n1");
+    assertThat(node.register(VALID_WORKFLOW)).isSameAs(node);
+    assertThatThrownBy(() -> node.register(LOSSY_WORKFLOW))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("workflow type losing version 1")
         .hasMessageContaining(
             "its input would be lost: RegisteredValuesTest.Animal is an interface")
-        .hasMessageContaining("sideEffect(…) in RegisteredValuesTest")
         .hasMessageContaining("the result of query later would be lost: a CompletableFuture");
+  }
+
+  @Test
+  void aLossyStepResultIsAnErrorUnderAStrictPolicy() {
+    assertThatThrownBy(
+            () -> Raftoral.node("n1").lint(LintPolicy.parse("error")).register(LossyStep.TYPE))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContaining("sideEffect(…) in RegisteredValuesTest");
   }
 }

@@ -13,7 +13,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.lint.LintPolicy;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Application code that blocks its thread. {@code FaultyCodeIT} covers code that spins. */
 @Timeout(120)
+@AllowNondeterminism(reason = "the workflows misbehave on purpose")
 class StuckCodeTest {
   private static final CompletableFuture<String> INPUT_RELEASED = new CompletableFuture<>();
   private static final AtomicInteger INPUTS_STUCK = new AtomicInteger();
@@ -117,9 +118,7 @@ class StuckCodeTest {
               everywhere.countDown();
               return released.join();
             });
-    try (TestCluster cluster = new TestCluster(directory, 3, type)) {
-      cluster.others = (_, builder) -> builder.lint(LintPolicy.NONE);
-      cluster.startAll();
+    try (TestCluster cluster = new TestCluster(directory, 3, type).startAll()) {
       WorkflowHandle<String> run = cluster.leader().client().start(type, "w", "");
       everywhere.await();
       run.terminate("it is stuck");
@@ -143,7 +142,7 @@ class StuckCodeTest {
               }
             });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
-      cluster.others = (_, builder) -> builder.lint(LintPolicy.NONE);
+
       RaftoralNode node = cluster.start("n1");
       startAndTerminate(node, type);
       ended.await();
@@ -169,7 +168,7 @@ class StuckCodeTest {
               return "";
             });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
-      cluster.others = (_, builder) -> builder.lint(LintPolicy.NONE);
+
       RaftoralNode node = cluster.start("n1");
       startAndTerminate(node, type);
       awaitProblems(node, "leaked-threads");
