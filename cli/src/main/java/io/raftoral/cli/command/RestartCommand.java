@@ -123,9 +123,7 @@ final class RestartCommand implements Callable<Integer> {
           RefusedException.Code.BAD_REQUEST,
           plan.warning() + ". List its steps with --dry-run, and pass --position");
     }
-    if (!plan.warning().isEmpty()) {
-      screen.err().println("raftoral: warning: " + plan.warning());
-    }
+
     plan.steps().stream()
         .filter(
             step -> step.state() == RestartPlan.State.UNDONE && step.position() > plan.position())

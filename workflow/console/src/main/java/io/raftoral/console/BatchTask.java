@@ -2,7 +2,6 @@ package io.raftoral.console;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.web.Problem.ProblemException;
-import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -24,8 +23,7 @@ import tools.jackson.databind.JsonNode;
  * @param position for {@code RESTART}; null to restart each run at its suggested point
  * @param signal the signal's name, for {@code SIGNAL}
  * @param value the signal's value
- * @param onlyIfSafe whether {@code RESTART} also refuses runs without a clearly safe point, and
- *     {@code RETRY_STEP} those with a warning
+ * @param onlyIfSafe whether {@code RETRY_STEP} refuses runs with a warning
  * @param step the side effect's name, for {@code RETRY_STEP} and {@code FAIL_STEP}
  */
 record BatchTask(
@@ -110,15 +108,11 @@ record BatchTask(
     return warning.isEmpty() ? null : "warning: the " + warning;
   }
 
-  private RestartPlan plan(RaftoralClient client, String workflow) {
+  private static RestartPlan plan(RaftoralClient client, String workflow) {
     RestartPlan plan = client.restartPlan(workflow, 0);
-    if (Boolean.TRUE.equals(onlyIfSafe) && !plan.warning().isEmpty()) {
+    if (plan.positionRequired()) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
-    }
-    var _ = plan.positionOrThrow();
-    if (!plan.warning().isEmpty()) {
-      QueuedLog.of(BatchTask.class).warn("{}", plan.warning());
     }
     return plan;
   }

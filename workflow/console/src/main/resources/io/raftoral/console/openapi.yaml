@@ -2205,7 +2205,7 @@ components:
         asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
-        onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning"}
+        onlyIfSafe: {type: boolean, description: "Has no effect: `RESTART` without a position always refuses runs that have no clearly safe point"}
         skipWarned: {type: boolean, description: "For `RETRY_STEP`: refuse runs whose retry has a `keyWarning`. Otherwise the warning is the `detail` of their outcome"}
         step: {type: string, description: "The side effect's name; required for `FAIL_STEP`, optional for `RETRY_STEP`"}
         ratePerSecond: {type: number, minimum: 0.001, description: "The most actions that start per second; unlimited by default. `RETRY_STEP` with a rate or a filter restarts no run that was open when it was selected"}

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that an agent's journal is presented as a conversation. */
 @Timeout(60)
+@AllowNondeterminism(reason = "the recorded inputs are only displayed", rules = "unordered")
 class ConversationTest {
   private static final CountDownLatch MODEL_MAY_RESPOND = new CountDownLatch(1);
 

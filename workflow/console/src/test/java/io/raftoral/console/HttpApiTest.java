@@ -12,6 +12,7 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.payload.Envelopes;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,6 +40,7 @@ import tools.jackson.databind.JsonNode;
  * Tests each HTTP resource with valid and invalid input. Every response must match {@code
  * openapi.yaml}.
  */
+@AllowNondeterminism(reason = "static flags stand for a deployment", rules = "static-state")
 class HttpApiTest {
   record Order(String item, int cents) {}
 

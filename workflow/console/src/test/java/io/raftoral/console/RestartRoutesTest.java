@@ -6,19 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
-import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -75,9 +70,6 @@ class RestartRoutesTest {
             .dataDir(data)
             .retention(Duration.ofDays(3))
             .register(Order.class)
-            .register(
-                WorkflowType.of(
-                    "notifying", 1, String.class, String.class, RestartRoutesTest::notifying))
             .start();
     console = TestConsole.beside(node, node.client());
   }
@@ -146,37 +138,6 @@ class RestartRoutesTest {
     assertThat(chargeKey("safe")).isNotEqualTo(charge);
     assertThat(node.client().describe("unsafe").previous()).isZero();
     assertThat(console.get(batch + "/outcomes").body()).containsOnlyOnce("no clearly safe");
-  }
-
-  private static String notifying(WorkflowContext context, String input) {
-    context.sideEffect("charge", String.class, _ -> "").withTimeout(Duration.ofMinutes(1)).call();
-    try {
-      return context
-          .<String>sideEffect(
-              "ship",
-              String.class,
-              _ -> {
-                throw new IllegalStateException("no courier");
-              })
-          .withTimeout(Duration.ofMinutes(1))
-          .withRetry(RetryPolicy.NONE)
-          .call();
-    } finally {
-      context.sideEffect("notify", String.class, _ -> "").withTimeout(Duration.ofMinutes(1)).call();
-    }
-  }
-
-  @Test
-  void aBatchSkipsARunWithAMereWarningOnlyOnRequest() {
-    assertThatThrownBy(node.client().start("notifying", "n", "\"\"", StartOptions.DEFAULT)::result)
-        .hasMessageContaining("no courier");
-    for (String option : List.of(", \"onlyIfSafe\": true", "")) {
-      String body = "{\"action\": \"RESTART\", \"ids\": [\"n\"]" + option + "}";
-      String batch = "/batches/" + console.post("/batches", body).json().get("batch").asString();
-      await().until(() -> console.get(batch).json().get("state").asString().equals("FINISHED"));
-      assertThat(console.get(batch).json().get(option.isEmpty() ? "done" : "refused").asInt())
-          .isOne();
-    }
   }
 
   private String chargeKey(String id) {

@@ -21,6 +21,7 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.diagnostics.FailureAnalysis;
@@ -403,6 +405,40 @@ class RaftoralAutoConfigurationTest {
               assertThat(client.start(Greeting::run, "g").result()).isEqualTo("hello, world");
               assertThat(client.start("Echo", "e", "\"x\"").result()).isEqualTo("\"x\"");
               assertThat(client.start("More", "m", "\"x\"").result()).isEqualTo("\"x!\"");
+            });
+  }
+
+  @Test
+  void aBeanAcceptsTheDefaultRetriesOfAClassThatHasStoredRuns() {
+    ApplicationContextRunner scanning =
+        application()
+            .withPropertyValues("raftoral.workflows.packages=" + Greeting.class.getPackageName());
+    var type =
+        WorkflowType.of(
+            Greeting.class,
+            "hello",
+            "Ann",
+            new StaticListableBeanFactory().getBeanProvider(Runnable.class));
+    scanning
+        .withBean(WorkflowType.class, () -> type.withOldRules(OldRules.EDITION_2))
+        .run(
+            context ->
+                assertThat(
+                        context
+                            .getBean(RaftoralClient.class)
+                            .start(Greeting::run, "stored")
+                            .result())
+                    .isEqualTo("hello, Ann"));
+
+    scanning
+        .withBean(WorkflowType.class, type::withDefaultRetriesAccepted)
+        .run(
+            context -> {
+              assertThat(context.getBean(Workflows.class).types())
+                  .singleElement()
+                  .matches(WorkflowType::acceptsDefaultRetries);
+              assertThat(context.getBean(RaftoralClient.class).start(Greeting::run, "new").result())
+                  .isEqualTo("hello, Ann");
             });
   }
 

@@ -2,6 +2,7 @@ package io.raftoral.spring.boot.books;
 
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 
 /** Pays an order once, in the application's own database. */
@@ -20,7 +21,7 @@ public class Checkout {
     return "paid " + book(id, cents);
   }
 
-  @SideEffect(timeout = "1m")
+  @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
   private int book(String id, int cents) {
     return transactions.once(
         Integer.class,
