@@ -3,6 +3,7 @@ package io.raftoral.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
@@ -95,6 +96,7 @@ class SharedStoreIT {
         Raftoral.node("n" + index)
             .listen(addresses.get(index))
             .peers("n0=%s,n1=%s,n2=%s".formatted(addresses.toArray()))
+            .bootstrap(BootstrapPolicy.MAJORITY)
             .dataDir(directory.resolve("n" + index))
             .owners(Owners.EVERY_NODE)
             .electionTimeout(Duration.ofSeconds(5))
