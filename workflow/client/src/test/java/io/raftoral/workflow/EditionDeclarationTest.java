@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Query;
-import io.raftoral.workflow.base.OldRules;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -13,58 +11,44 @@ class EditionDeclarationTest {
   private static final WorkflowType<String, String> PLAIN =
       WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input);
 
+  @DistributedWorkflow
+  static class Undeclared {
+    public void run() {}
+  }
+
   @DistributedWorkflow(edition = 2)
   static class Second {
     public void run() {}
-
-    @Query
-    public int answer() {
-      return 1;
-    }
   }
 
-  @DistributedWorkflow(edition = 2, scheduling = Scheduling.THREADS)
-  static class WithScheduler {
+  @DistributedWorkflow(edition = 3)
+  static class Third {
     public void run() {}
   }
 
   @Test
-  void theDefaultIsEditionOne() {
-    assertThat(PLAIN.edition()).isEqualTo(1);
-    assertThat(PLAIN.declaresEdition()).isFalse();
-    assertThat(PLAIN.withOldRules(OldRules.EDITION_1).declaresEdition()).isTrue();
-    assertThat(PLAIN.withOldRules(OldRules.THREADS).withOldRules(OldRules.EDITION_1).scheduling())
-        .isEqualTo(Scheduling.THREADS);
-  }
-
-  @Test
-  void copiesKeepTheEdition() {
+  void copiesKeepTheDeclaration() {
     var copy =
         PLAIN
-            .withOldRules(OldRules.EDITION_2)
+            .withEdition(3)
             .withRunsOn("gpu")
             .withSearchable("a")
             .withStandby(Standby.HOT)
-            .withSuspendOn(List.of())
-            .withScheduling(Scheduling.AUTOMATIC);
-    assertThat(copy.edition()).isEqualTo(2);
-    assertThat(copy.scheduling()).isEqualTo(Scheduling.COOPERATIVE);
+            .withSuspendOn(List.of());
+    assertThat(copy.declaresEdition()).isTrue();
     assertThat(copy.code()).isSameAs(PLAIN.code());
-    assertThat(WorkflowType.of(Second.class).edition()).isEqualTo(2);
+    assertThat(PLAIN.declaresEdition()).isFalse();
+    assertThat(WorkflowType.of(Third.class).declaresEdition()).isTrue();
+    assertThat(WorkflowType.of(Undeclared.class).declaresEdition()).isFalse();
   }
 
   @Test
-  void editionTwoHasNoChoiceOfScheduler() {
-    assertThatThrownBy(() -> PLAIN.withOldRules(OldRules.EDITION_2).withOldRules(OldRules.THREADS))
-        .hasMessageContaining("always cooperative");
-    assertThatThrownBy(() -> PLAIN.withOldRules(OldRules.THREADS).withOldRules(OldRules.EDITION_2))
-        .hasMessageContaining("always cooperative");
-    assertThatThrownBy(() -> WorkflowType.of(WithScheduler.class))
-        .hasMessageContaining("remove \"scheduling\"");
-  }
-
-  @Test
-  void anUnknownEditionIsRejected() {
-    assertThatThrownBy(() -> PLAIN.withEdition(4)).hasMessageContaining("must be 1, 2 or 3");
+  void anyOtherEditionIsRejectedWithALinkToTheUpgradeSteps() {
+    for (int edition : List.of(0, 1, 2, 4)) {
+      assertThatThrownBy(() -> PLAIN.withEdition(edition))
+          .hasMessageContaining("docs/edition-1.md#upgrade-steps");
+    }
+    assertThatThrownBy(() -> WorkflowType.of(Second.class))
+        .hasMessageContainingAll("declares edition 2", "docs/edition-1.md#upgrade-steps");
   }
 }

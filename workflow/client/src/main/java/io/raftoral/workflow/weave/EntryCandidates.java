@@ -98,7 +98,7 @@ public final class EntryCandidates {
 
   private List<Method> left(boolean inKotlin, boolean skipsAccessors) {
     List<Method> left = left(publicMethods, inKotlin, skipsAccessors);
-    // Released programs rely on the methods of a package-private superclass not competing.
+    // The methods of a package-private superclass count only if there is no other candidate.
     Map<String, Method> all = new LinkedHashMap<>(publicMethods);
     all.putAll(bridgedMethods);
     return left.size() == 1 ? left : left(all, inKotlin, skipsAccessors);

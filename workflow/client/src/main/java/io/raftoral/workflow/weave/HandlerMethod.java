@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * @param kind its annotation
  * @param name the name that clients use
  * @param validator an update's validator, or null
- * @param isBridged whether a public class inherits it from a package-private one. Releases before
- *     0.8.0 ignored such a handler, so it must neither fail a registration nor choose a scheduler
+ * @param isBridged whether a public class inherits it from a package-private one. Stored runs from
+ *     before 0.8.0 ignore such a handler
  */
 public record HandlerMethod(
     Kind kind,

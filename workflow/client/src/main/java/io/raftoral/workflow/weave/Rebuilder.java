@@ -32,7 +32,7 @@ final class Rebuilder {
   private final @Nullable ClassLoader loader;
   private final Payloads payloads;
 
-  /** Edition 1 code may catch the wrapper that it receives for a package that is not open. */
+  /** A stored edition 1 run may have caught the wrapper that it received for a closed package. */
   private final boolean restoresClosedFields;
 
   /** Finds classes by {@code loader}, null for the JDK's own. */
@@ -152,7 +152,7 @@ final class Rebuilder {
     if (exceptionClass(type) != null && isFirstWarning(type)) {
       LOG.warn(
           "{} cannot be rebuilt from the journal: where a side effect throws it, catch SideEffectFailedException and test"
-              + " isA({}.class), or throw your own exception with serializable fields. In a module, open its package or use edition 3, and open the packages of its fields' classes",
+              + " isA({}.class), or throw your own exception with serializable fields. In a module, open the packages of its fields' classes",
           type,
           type.substring(type.lastIndexOf('.') + 1));
     }

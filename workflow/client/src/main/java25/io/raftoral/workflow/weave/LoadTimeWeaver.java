@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nodes with and without the agent must record the same steps. So it weaves exactly the classes
  * that would get a {@link Twin}, by the same rules. {@link WeaveMain} differs: it also weaves
- * services, which adds steps to edition 1 runs.
+ * services, which adds steps to stored edition 1 runs.
  */
 public final class LoadTimeWeaver {
   private static final String ANNOTATION = "Lio/raftoral/workflow/annotation/DistributedWorkflow;";

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * Rewrites one class's calls of the side effects of services. The application creates a service,
  * which may be a proxy, so its class cannot be replaced by a {@link Twin}. Instead, each call
  * becomes {@code ServiceHook.isStep() ? durable call : original call}. The run decides, because the
- * same code also executes the open runs of edition 1.
+ * same code also executes stored edition 1 runs.
  */
 public final class ServiceCalls {
   private static final ClassDesc HOOK = ClassDesc.of(ServiceHook.class.getName());
@@ -244,7 +244,7 @@ public final class ServiceCalls {
                           ClassIndex.shown(owner),
                           call.type().stringValue())),
               plain -> {
-                // A service that was woven at build time records its calls in either edition.
+                // A service that was woven at build time records its calls in every run.
                 if (isInGroup && !isAfterDefaults && !ClassWeaver.isWoven(effect.owner())) {
                   plain
                       .ldc(SourceNames.call(owner, name))

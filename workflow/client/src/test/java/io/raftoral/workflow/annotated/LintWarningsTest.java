@@ -2,13 +2,11 @@ package io.raftoral.workflow.annotated;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -21,14 +19,15 @@ import org.junit.jupiter.api.io.TempDir;
  * JVM, because SLF4J selects its provider only once.
  */
 class LintWarningsTest {
-  private static final String WARNING = "keeps the THREADS scheduler";
+  private static final String WARNING = "[locale]";
 
   @TempDir private Path directory;
 
   @DistributedWorkflow
-  public static class Lengths {
-    public void run(List<String> words) {
-      Workflow.all(words, word -> Workflow.compute("length", Integer.class, word::length));
+  public static class Shout {
+    @SuppressWarnings("StringCaseLocaleUsage") // the mistake that the lint reports
+    public String run(String word) {
+      return word.toUpperCase();
     }
   }
 
@@ -36,7 +35,7 @@ class LintWarningsTest {
     private Launcher() {}
 
     public static void main(String[] arguments) {
-      RegistrationLint.check(Lengths.class, LintPolicy.DEFAULT);
+      RegistrationLint.check(Shout.class, LintPolicy.DEFAULT);
     }
   }
 

@@ -8,6 +8,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.ReplicatedMap;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -36,8 +37,8 @@ class PayloadChecksTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
-  static class Third {
+  @DistributedWorkflow
+  static class Invalid {
     final ReplicatedMap<Sku, Integer> stock = new ReplicatedMap<>("stock");
     final ReplicatedMap<Pair, Integer> pairs = new ReplicatedMap<>("pairs");
     final ReplicatedMap<ZoneId, Integer> zones = new ReplicatedMap<>("zones");
@@ -46,14 +47,7 @@ class PayloadChecksTest {
     public void run() {}
   }
 
-  @DistributedWorkflow(edition = 2)
-  static class Second {
-    final ReplicatedMap<Sku, Integer> stock = new ReplicatedMap<>("stock");
-
-    public void run() {}
-  }
-
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Valid {
     final ReplicatedMap<Long, List<String>> numbers = new ReplicatedMap<>("numbers");
     final ReplicatedMap<String, Object> untyped = new ReplicatedMap<>("untyped");
@@ -64,16 +58,16 @@ class PayloadChecksTest {
   }
 
   @Test
-  void editionThreeRejectsWhatCannotBeStored() {
-    assertThatThrownBy(() -> WorkflowType.of(Third.class))
+  void whatCannotBeStoredIsRejected() {
+    assertThatThrownBy(() -> WorkflowType.of(Invalid.class))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll(
-            "Third.stock",
+            "Invalid.stock",
             "let Sku implement Comparable",
-            "Third.pairs",
-            "Third.zones",
-            "Third.nested");
-    assertThat(WorkflowType.of(Valid.class).edition()).isEqualTo(3);
+            "Invalid.pairs",
+            "Invalid.zones",
+            "Invalid.nested");
+    assertThat(WorkflowType.of(Valid.class).name()).isEqualTo("Valid");
   }
 
   /** Rejects the sample, and then the empty object that is decoded instead. */
@@ -85,7 +79,7 @@ class PayloadChecksTest {
     }
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Asserting {
     final ReplicatedList<Large> list = new ReplicatedList<>("list");
     final ReplicatedMap<String, Large> names = new ReplicatedMap<>("names");
@@ -95,7 +89,7 @@ class PayloadChecksTest {
 
   @Test
   void anElementThatAssertsInItsConstructorHasNoSample() {
-    assertThat(WorkflowType.of(Asserting.class).edition()).isEqualTo(3);
+    assertThat(WorkflowType.of(Asserting.class).name()).isEqualTo("Asserting");
   }
 
   private static final Set<String> INITIALIZED = ConcurrentHashMap.newKeySet();
@@ -114,15 +108,9 @@ class PayloadChecksTest {
     }
   }
 
-  @DistributedWorkflow(edition = 1)
-  static class FirstWithElements {
-    final ReplicatedList<Element> list = new ReplicatedList<>("list");
-
-    public void run() {}
-  }
-
-  @DistributedWorkflow(edition = 2)
-  static class SecondWithElements {
+  @DistributedWorkflow
+  @AllowNondeterminism(reason = "initialized later", rules = "value")
+  static class Suppressed {
     final ReplicatedMap<Key, List<Element>> map = new ReplicatedMap<>("map");
     final ReplicatedList<Large> names = new ReplicatedList<>("names");
 
@@ -130,10 +118,9 @@ class PayloadChecksTest {
   }
 
   @Test
-  void olderEditionsInitializeNoClassOfAKeyOrElement() {
-    var _ = WorkflowType.of(FirstWithElements.class);
-    assertThat(INITIALIZED).isEmpty();
-    var _ = WorkflowType.of(SecondWithElements.class);
+  void aSuppressedCheckInitializesNoClassOfAKeyOrElement() {
+
+    var _ = WorkflowType.of(Suppressed.class);
     assertThat(INITIALIZED).isEmpty();
   }
 
@@ -141,22 +128,17 @@ class PayloadChecksTest {
     static final int LIMIT = Integer.parseInt(System.getProperty("not.set.yet"));
   }
 
-  @DistributedWorkflow(edition = 3)
-  static class ThirdWithSettings {
+  @DistributedWorkflow
+  static class WithSettings {
     final ReplicatedList<Configured> list = new ReplicatedList<>("list");
 
     public void run() {}
   }
 
   @Test
-  void editionThreeReportsAStaticInitializerThatFailsDuringRegistration() {
-    assertThat(logOfRegistering(ThirdWithSettings.class))
-        .contains("ThirdWithSettings.list", "static initializer");
-  }
-
-  @Test
-  void olderEditionsWarn() {
-    assertThat(logOfRegistering(Second.class)).contains("let Sku implement Comparable");
+  void aStaticInitializerThatFailsDuringRegistrationIsReported() {
+    assertThat(logOfRegistering(WithSettings.class))
+        .contains("WithSettings.list", "static initializer");
   }
 
   @SideEffectDefaults(timeout = "3M")
@@ -165,7 +147,7 @@ class PayloadChecksTest {
     void send() {}
   }
 
-  @DistributedWorkflow(edition = 3)
+  @DistributedWorkflow
   static class Monthly {
     public void run() {
       remind();

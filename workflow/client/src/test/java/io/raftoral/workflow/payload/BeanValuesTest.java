@@ -399,7 +399,7 @@ class BeanValuesTest {
   record Holder(Map<String, Object> values) {}
 
   @Test
-  void unwrittenStateIsRejectedOnlyInEdition2WhereverItIsNested() {
+  void unwrittenStateIsRejectedWhereverItIsNestedExceptInStoredEdition1Runs() {
     Account account = new Account();
     account.balance = 4711;
     for (Object value :

@@ -18,8 +18,7 @@ class CodecTest {
         Map.of(
             RecordedRule.DECLARED_TYPES, Capability.CHECKED_TYPES,
             RecordedRule.LOSSLESS_VALUES, Capability.LOSSLESS,
-            RecordedRule.EIGHTH_CODEC, Capability.STABLE_SETS,
-            RecordedRule.NINTH_CODEC, Capability.ANNOTATED_EXCEPTIONS);
+            RecordedRule.EIGHTH_CODEC, Capability.STABLE_SETS);
     for (int run = Format.FIRST; run <= Format.NEWEST; run++) {
       for (int journal = 0; journal <= run; journal++) {
         for (Map.Entry<RecordedRule, Capability> each : capabilities.entrySet()) {
@@ -27,7 +26,7 @@ class CodecTest {
               .as(
                   "%s in a run of format %d with a journal of format %d",
                   each.getValue(), run, journal)
-              .isEqualTo(each.getKey().isEnabled(run, journal));
+              .isEqualTo(each.getKey().appliesTo(RecordedRule.CURRENT_EDITION, run, journal));
         }
       }
     }

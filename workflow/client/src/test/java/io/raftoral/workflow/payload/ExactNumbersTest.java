@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** The numbers of edition 3. */
+/** Untyped numbers keep their digits. */
 class ExactNumbersTest {
   private static final Payloads SECOND = Payloads.of(Format.NINTH).withNumbersOf(2);
   private static final Payloads THIRD = Payloads.of(Format.NINTH).withNumbersOf(3);

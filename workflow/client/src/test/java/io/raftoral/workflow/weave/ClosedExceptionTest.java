@@ -17,7 +17,7 @@ class ClosedExceptionTest {
       failure.explain(new SideEffectFailedException("effect", failure.type(), failure.message()));
 
   @Test
-  void edition2RebuildsItWithItsFields() {
+  void itIsRebuiltWithItsFields() {
     assertThat(rebuilder.forRun(true, true).rebuild(failed, true))
         .isInstanceOfSatisfying(
             IllegalConnectorArgumentsException.class,
@@ -26,7 +26,7 @@ class ClosedExceptionTest {
   }
 
   @Test
-  void edition1StillThrowsTheWrapperThatOlderProgramsCatch() {
+  void aStoredEdition1RunStillThrowsTheWrapper() {
     assertThat(rebuilder.forRun(true, false).rebuild(failed, true)).isSameAs(failed);
     assertThat(rebuilder.forRun(false, false).canRebuild(failed, Format.FIFTH)).isFalse();
   }

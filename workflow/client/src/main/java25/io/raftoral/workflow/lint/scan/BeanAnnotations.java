@@ -69,10 +69,10 @@ final class BeanAnnotations {
         Visit visit = Visit.entry(scan, new Declared(owner, method), false);
         boolean isFirst = method == owner.methods().getFirst();
         for (String each : isFirst ? classAnnotations : List.<String>of()) {
-          visit.report(Rule.IO, each + Advice.OF_BEANS + " on the class", line(method), true);
+          visit.report(Rule.IO, each + Advice.OF_BEANS + " on the class", line(method));
         }
         annotations(method, NAMES)
-            .forEach(each -> visit.report(Rule.IO, each + Advice.OF_BEANS, line(method), true));
+            .forEach(each -> visit.report(Rule.IO, each + Advice.OF_BEANS, line(method)));
       }
     }
   }

@@ -53,8 +53,8 @@ final class CallRules {
   private CallRules() {}
 
   /** The rule that a call breaks by its name, unless its arguments show that it does no harm. */
-  static KnownCalls.@Nullable Broken broken(Scan scan, MethodCall call) {
-    KnownCalls.Broken violation = scan.broken(call.owner(), call.name(), call.descriptor());
+  static @Nullable Rule broken(Scan scan, MethodCall call) {
+    Rule violation = scan.broken(call.owner(), call.name(), call.descriptor());
     boolean isPattern = call.isOf("java/time/format/DateTimeFormatter", "ofPattern");
     return violation != null
             && isPattern
@@ -76,15 +76,11 @@ final class CallRules {
     if (holder != null
         && !isService
         && (isAtomic || MUTATORS.matcher(call.name()).matches() || isStateful(call))) {
-      visit.report(
-          Rule.STATIC_STATE,
-          call.shown() + " on " + holder,
-          line,
-          holder.equals(Services.SHARED) || isStateful(call));
+      visit.report(Rule.STATIC_STATE, call.shown() + " on " + holder, line);
     } else if (isParallel(call)) {
-      visit.report(Rule.THREAD, call.shown() + " in parallel", line, true);
+      visit.report(Rule.THREAD, call.shown() + " in parallel", line);
     } else if (call.isOf("javax/crypto/Cipher", "init") && isRandomEncryption(call)) {
-      visit.report(Rule.RANDOM, call.shown() + " without parameters", line, true);
+      visit.report(Rule.RANDOM, call.shown() + " without parameters", line);
     } else {
       checkFormat(visit, call, line);
     }
@@ -132,7 +128,7 @@ final class CallRules {
     if (isFormat
         && format.known() instanceof Known.Text(String text)
         && LOCALE_DEPENDENT_FORMAT.matcher(text).find()) {
-      visit.report(Rule.LOCALE, call.shown() + " with \"" + text + "\"", line, false);
+      visit.report(Rule.LOCALE, call.shown() + " with \"" + text + "\"", line);
     }
   }
 

@@ -63,9 +63,6 @@ final class CallScan {
   /** The log level check that guards the current code, or null. */
   private @Nullable String level;
 
-  /** Whether the present call is made by a method reference. */
-  private boolean isReference;
-
   /**
    * Creates the scan for one method.
    *
@@ -132,15 +129,15 @@ final class CallScan {
     if (CallKinds.isLog(call)) {
       return call.returned().equals("Z") ? result.known(new Known.Level(call.shown())) : result;
     }
-    KnownCalls.Broken violation = CallRules.broken(scan, call);
+    Rule violation = CallRules.broken(scan, call);
     if (violation != null) {
-      visit.report(violation.rule(), call.shown(), line, violation.isWarnOnly());
+      visit.report(violation, call.shown(), line);
       Value newValue = result.nondeterminism(DefaultZone.ofNewFormat(call));
       return visit.inInitializer()
           ? newValue.tainted(scan.taint(visit, violation, call.shown(), line))
           : newValue;
     }
-    sinks.call(call, opcode, line, isReference);
+    sinks.call(call, opcode, line);
     Declared callee = scan.index().resolve(call.owner(), call.name(), call.descriptor());
     boolean isEffect = callee != null && scan.isEffect(callee) || CallKinds.isDurable(call);
     if (isEffect) {
@@ -150,17 +147,16 @@ final class CallScan {
       if (callee != null
           && scan.isEffect(callee)
           && scan.effectVisibility().bypassesCopy(visit, callee)) {
-        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.IN_ORIGINAL, line, true);
+        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.IN_ORIGINAL, line);
       }
       if (callee != null
           && scan.isEffect(callee)
           && !scan.effectVisibility().weavesCalls()
           && !scan.effectVisibility().isWoven(callee)) {
-        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN, line, true);
+        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN, line);
       }
       if (level != null) {
-        visit.report(
-            Rule.ENVIRONMENT, call.shown() + Advice.GUARDED_BY_LOG_LEVEL + level, line, true);
+        visit.report(Rule.ENVIRONMENT, call.shown() + Advice.GUARDED_BY_LOG_LEVEL + level, line);
       }
       sinks.effect(call, line, each);
     }
@@ -189,8 +185,7 @@ final class CallScan {
         isEffect ? result : trackCounter(call, origins, results.ofPlatform(call, result), each);
     return callbackNondeterminism == null
         ? known
-        : known.nondeterminism(
-            Nondeterminism.join(known.nondeterminism(), callbackNondeterminism.warnOnly()));
+        : known.nondeterminism(Nondeterminism.join(known.nondeterminism(), callbackNondeterminism));
   }
 
   /** Analyzes the functions that the workflow API or the JDK calls, other than known lambdas. */
@@ -239,9 +234,9 @@ final class CallScan {
       for (Declared target :
           Stream.concat(Stream.of(callee), scan.overriding(call, callee).stream()).toList()) {
         if (scan.isEffect(target) && !scan.effectVisibility().isWoven(target)) {
-          visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN_CALLER, line, true);
+          visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN_CALLER, line);
         }
-        scan.visit(calleeVisit(target, target, each, true), List.of(object.outside()));
+        scan.visit(calleeVisit(target, target, each), List.of(object.outside()));
       }
     }
   }
@@ -266,13 +261,12 @@ final class CallScan {
           new MethodCall(value.type(), "toString", "()Ljava/lang/String;", value, List.of());
       Declared callee = scan.index().resolve(call.owner(), call.name(), call.descriptor());
       if (callee != null && scan.isApplication(ClassIndex.name(callee.owner()))) {
-        scan.visit(calleeVisit(callee, callee, null, true), List.of(value.outside()));
+        scan.visit(calleeVisit(callee, callee, null), List.of(value.outside()));
       }
     }
   }
 
-  private Visit calleeVisit(
-      Declared callee, Declared around, @Nullable Nondeterminism each, boolean isWarnOnly) {
+  private Visit calleeVisit(Declared callee, Declared around, @Nullable Nondeterminism each) {
     return new Visit(
         scan,
         callee,
@@ -282,7 +276,6 @@ final class CallScan {
         Suppressions.forCallees(callee, visit.allowed()),
         each,
         level,
-        visit.isWarnOnly() || isWarnOnly,
         scan.effectVisibility().callsOriginal(visit, callee));
   }
 
@@ -303,26 +296,18 @@ final class CallScan {
     boolean isConstructor = call.name().equals("<init>");
     // An object created for one element is not shared between iterations.
     Nondeterminism enclosingIteration = isConstructor ? null : each;
-    if (isConstructor) {
-      operands.replaceAll(
-          value ->
-              value.nondeterminism() == null
-                  ? value
-                  : value.nondeterminism(value.nondeterminism().warnOnly()));
-    }
     Outcome outcome =
         scan.isScannable(callee)
-            ? scan.visit(calleeVisit(callee, callee, enclosingIteration, false), operands)
+            ? scan.visit(calleeVisit(callee, callee, enclosingIteration), operands)
             : null;
     boolean isVirtual = opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE;
     for (Declared other : isVirtual ? scan.overriding(call, callee) : List.<Declared>of()) {
       if (scan.effectVisibility().weavesCalls()
           && scan.isEffect(other)
           && !scan.effectVisibility().isWoven(other)) {
-        visit.report(
-            Rule.IO, "@SideEffect " + call.shown() + Advice.NOT_ON_DECLARED_TYPE, line, true);
+        visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.NOT_ON_DECLARED_TYPE, line);
       }
-      Outcome more = scan.visit(calleeVisit(other, other, enclosingIteration, false), operands);
+      Outcome more = scan.visit(calleeVisit(other, other, enclosingIteration), operands);
       outcome =
           outcome == null
               ? more
@@ -344,9 +329,9 @@ final class CallScan {
     boolean isObjectMethod = OBJECT_METHODS.contains(call.name());
     if (!declaring.equals(call.owner()) && !isObjectMethod) {
       // An application class may inherit the method from the JDK: new MyThread().start().
-      KnownCalls.Broken violation = scan.broken(declaring, call.name(), call.descriptor());
+      Rule violation = scan.broken(declaring, call.name(), call.descriptor());
       if (violation != null) {
-        visit.report(violation.rule(), call.shown(), line, violation.isWarnOnly());
+        visit.report(violation, call.shown(), line);
       }
     }
     Value receiver = call.receiver();
@@ -357,7 +342,7 @@ final class CallScan {
     return implementation != null
             && scan.isApplication(ClassIndex.name(implementation.owner()))
             && scan.isScannable(implementation)
-        ? scan.visit(calleeVisit(implementation, implementation, each, true), operands)
+        ? scan.visit(calleeVisit(implementation, implementation, each), operands)
         : null;
   }
 
@@ -367,7 +352,7 @@ final class CallScan {
         .forEach(
             (index, nondeterminism) -> {
               if (index < origins.size()) {
-                markUnordered(origins.get(index), nondeterminism.warnOnly(), frame);
+                markUnordered(origins.get(index), nondeterminism, frame);
               }
             });
     outcome
@@ -384,7 +369,7 @@ final class CallScan {
     if (from == null) {
       unorderedCaptures.computeIfAbsent(site, any -> new HashMap<>()).put(index, nondeterminism);
     } else if (index < from.size()) {
-      markUnordered(from.get(index), nondeterminism.warnOnly(), frame);
+      markUnordered(from.get(index), nondeterminism, frame);
     }
   }
 
@@ -548,7 +533,7 @@ final class CallScan {
       Declared callee = scan.index().resolve(owner, target.methodName(), target.lookupDescriptor());
       return callee == null
           ? Outcome.UNKNOWN
-          : scan.visit(calleeVisit(callee, visit.around(), each, false), operands);
+          : scan.visit(calleeVisit(callee, visit.around(), each), operands);
     }
     boolean isStatic =
         switch (target.kind()) {
@@ -567,9 +552,9 @@ final class CallScan {
     while (origins.size() <= operands.size()) {
       origins.add(-1);
     }
-    isReference = true;
+
     Value result = invoke(call, opcode, origins, frame, line, each);
-    isReference = false;
+
     return Outcome.of(result);
   }
 
@@ -589,10 +574,9 @@ final class CallScan {
     if (combinedTaint != null && !origins.isEmpty()) {
       if (origins.getFirst() >= 0) {
         frame.change(
-            origins.getFirst(),
-            known -> known.tainted(Finding.join(known.taint(), combinedTaint.warnOnly())));
+            origins.getFirst(), known -> known.tainted(Finding.join(known.taint(), combinedTaint)));
       } else if (receiver.place().startsWith("f")) {
-        scan.fields().markTainted(receiver.place().substring(1), combinedTaint.warnOnly());
+        scan.fields().markTainted(receiver.place().substring(1), combinedTaint);
       }
     }
   }
@@ -658,9 +642,7 @@ final class CallScan {
             isText
                 ? argumentOrder.as(Degree.CHOICE)
                 : IterationOrder.atLeast(argumentOrder, Degree.SEQUENCE);
-        nondeterminism =
-            Nondeterminism.join(
-                nondeterminism, comparatorHasTies ? resultingOrder.warnOnly() : resultingOrder);
+        nondeterminism = Nondeterminism.join(nondeterminism, resultingOrder);
       }
     }
     int outerOrigin = Frame.collectionOrigin(origin);
@@ -670,12 +652,12 @@ final class CallScan {
             : origin >= 0 ? loops.isOutside(origin, receiver) : receiver.place().startsWith("f");
     boolean isInSequence = CallRules.isInSequence(receiver, call);
     if (each != null && isOutside && comparatorHasTies) {
-      nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.SEQUENCE).warnOnly());
+      nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.SEQUENCE));
     } else if (each != null && isOutside && !isSorted && isInSequence) {
       nondeterminism =
           Nondeterminism.join(nondeterminism, each.as(isText ? Degree.CHOICE : Degree.SEQUENCE));
     } else if (each != null && isOutside && loops.isNumbered(call.arguments(), origin)) {
-      nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.CHOICE).warnOnly());
+      nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.CHOICE));
     }
     if (!isText && !contents.equals(Identity.NONE)) {
       Identity all = contents;
@@ -720,8 +702,8 @@ final class CallScan {
   /** Records that a collection now contains a nondeterministic collection. */
   private void markNested(int origin, @Nullable Nondeterminism inside, Frame frame) {
     if (inside != null) {
-      frame.change(origin, known -> known.containing(inside.warnOnly()));
-      scan.fields().change(origin, known -> known.containing(inside.warnOnly()));
+      frame.change(origin, known -> known.containing(inside));
+      scan.fields().change(origin, known -> known.containing(inside));
     }
   }
 }

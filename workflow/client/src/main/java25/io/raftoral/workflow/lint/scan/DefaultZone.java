@@ -27,8 +27,7 @@ final class DefaultZone {
             Rule.ENVIRONMENT,
             Degree.BAG,
             "a " + MethodCall.shown(call.owner()) + " without setTimeZone()",
-            "",
-            true)
+            "")
         : null;
   }
 

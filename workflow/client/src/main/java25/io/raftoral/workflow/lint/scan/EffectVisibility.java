@@ -90,21 +90,21 @@ final class EffectVisibility {
           "@SideEffect "
               + SourceNames.call(call.owner().asInternalName(), call.name().stringValue());
       if (visit.scan().isEffect(callee) && isMissedByBuild(visit.in(), callee)) {
-        visit.report(Rule.IO, what + Advice.MISSED_BY_BUILD, line, true);
+        visit.report(Rule.IO, what + Advice.MISSED_BY_BUILD, line);
       }
       if (isWoven(callee)) {
         continue;
       }
       if (!visit.scan().isEffect(callee)) {
         if (!isRewritten(visit.in()) && !isRewritten(callee) && suppliesDefaultsToEffect(callee)) {
-          visit.report(Rule.IO, what.replace("$default", "") + Advice.UNWOVEN_CALLER, line, true);
+          visit.report(Rule.IO, what.replace("$default", "") + Advice.UNWOVEN_CALLER, line);
         }
         if (overridesEffect(callee.owner(), callee.method())) {
-          visit.report(Rule.IO, what + Advice.NOT_ON_DECLARED_TYPE, line, true);
+          visit.report(Rule.IO, what + Advice.NOT_ON_DECLARED_TYPE, line);
         }
       } else if (!isRewritten(visit.in()) && !suppliesDefaultsToEffect(visit.in())
           || call.opcode() == Opcode.INVOKESPECIAL) {
-        visit.report(Rule.IO, what + Advice.UNWOVEN_CALLER, line, true);
+        visit.report(Rule.IO, what + Advice.UNWOVEN_CALLER, line);
       }
     }
   }
@@ -152,7 +152,7 @@ final class EffectVisibility {
     ClassModel model = function.parameters().contains(workflow) ? index.find(workflow) : null;
     if (model != null && !WeavingGroup.isWoven(model) && isUnwoven(declaration)) {
       declaration.report(
-          Rule.IO, "a function that takes the workflow object" + Advice.IN_ORIGINAL, line, true);
+          Rule.IO, "a function that takes the workflow object" + Advice.IN_ORIGINAL, line);
     }
   }
 

@@ -103,9 +103,9 @@ final class Fields {
     boolean isObject = type.length() > 1;
     Value unknownValue = Value.known(isWide).typed(isObject ? type : "");
     if (owner.equals("java/lang/System") && name.equals("in")) {
-      visit.report(Rule.IO, "System.in", line, false);
+      visit.report(Rule.IO, "System.in", line);
     } else if (owner.equals("java/io/File")) {
-      visit.report(Rule.ENVIRONMENT, "File." + name, line, true);
+      visit.report(Rule.ENVIRONMENT, "File." + name, line);
     }
     FieldModel field = scan.isApplication(owner) ? index.field(owner, name) : null;
     if (field == null) {
@@ -145,8 +145,7 @@ final class Fields {
       visit.report(
           Rule.REPLICATED,
           "read of field " + displayName + Advice.OF_EFFECT + effect + "() assigns",
-          line,
-          true);
+          line);
     }
     value = isObject && receiver.holder() != null ? value.heldBy(receiver.holder()) : value;
     value = receiver.sharedByBranches() ? value.shared() : value;
@@ -160,8 +159,7 @@ final class Fields {
     if (taint == null || visit.inInitializer()) {
       return value;
     }
-    boolean isStatic = displayName.startsWith("static ");
-    visit.scan().report(visit, taint, displayName, taint.isWarnOnly() || !isStatic);
+    visit.scan().report(visit, taint, displayName);
     return value.tainted(null);
   }
 
@@ -176,8 +174,7 @@ final class Fields {
     boolean isInitializer =
         visit.inInitializer() || visit.in().method().methodName().equalsString("<clinit>");
     if (!field.flags().has(AccessFlag.FINAL) && isChanged(declaring, field) && !isInitializer) {
-      visit.report(
-          Rule.STATIC_STATE, "read of " + displayName + ", which is not final", line, false);
+      visit.report(Rule.STATIC_STATE, "read of " + displayName + ", which is not final", line);
     }
     Nondeterminism nondeterminism = value.nondeterminism();
     Value known =
@@ -226,25 +223,18 @@ final class Fields {
     boolean isReplicated = field != null && Annotated.has(field, "Replicated");
     if (receiver == null) {
       if (!isInitializer && field != null) {
-        visit.report(Rule.STATIC_STATE, "assignment to static field " + displayName, line, false);
+        visit.report(Rule.STATIC_STATE, "assignment to static field " + displayName, line);
       }
     } else if (field != null
         && isReplicated
         && !scan.isWorkflow(ClassIndex.name(ClassIndex.ownerOf(field)))) {
-      visit.report(Rule.REPLICATED, "assignment to " + displayName, line, false);
+      visit.report(Rule.REPLICATED, "assignment to " + displayName, line);
     } else if (receiver.holder() != null) {
       String holder = receiver.holder();
-      visit.report(
-          Rule.STATIC_STATE,
-          "assignment to field " + name + " of " + holder,
-          line,
-          holder.equals(Services.SHARED));
+      visit.report(Rule.STATIC_STATE, "assignment to field " + name + " of " + holder, line);
     } else if (receiver.sharedByBranches() && !isConstructor) {
       visit.report(
-          Rule.THREAD,
-          "assignment to field " + name + ", which parallel branches share",
-          line,
-          true);
+          Rule.THREAD, "assignment to field " + name + ", which parallel branches share", line);
     } else if (isReplicated && !isConstructor && each != null) {
       visit.report(
           each, "assignment to " + displayName + " for each element of " + each.source(), line);
@@ -267,10 +257,6 @@ final class Fields {
               && visit.caller() != null
               && !visit.caller().inInitializer();
       Value storedValue = isFromJson ? value.tainted(null) : value;
-      Nondeterminism nondeterminism = storedValue.nondeterminism();
-      if (nondeterminism != null && !isInitializer && !isConstructor) {
-        storedValue = storedValue.nondeterminism(nondeterminism.warnOnly());
-      }
       put(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + name, storedValue);
     }
   }
@@ -303,7 +289,7 @@ final class Fields {
     if (field != null) {
       put(
           ClassIndex.name(ClassIndex.ownerOf(field)) + place.substring(dot),
-          Value.ANY.nondeterminism(nondeterminism.warnOnly()));
+          Value.ANY.nondeterminism(nondeterminism));
     }
   }
 }

@@ -14,32 +14,18 @@ import org.jspecify.annotations.Nullable;
  * @param what is called or done
  * @param path the callers that lead there from the workflow, the nearest first; empty if it is the
  *     workflow's own method
- * @param isWarnOnly whether it is at most a warning at registration, since release 0.1.0 did not
- *     see it
  */
 public record Finding(
-    Rule rule,
-    String owner,
-    String method,
-    String file,
-    int line,
-    String what,
-    String path,
-    boolean isWarnOnly) {
+    Rule rule, String owner, String method, String file, int line, String what, String path) {
 
   /** A finding in the workflow's own method. */
   public Finding(Rule rule, String owner, String method, String file, int line, String what) {
-    this(rule, owner, method, file, line, what, "", false);
+    this(rule, owner, method, file, line, what, "");
   }
 
   /** Returns the finding without its call path, for deduplication. */
   Finding place() {
     return new Finding(rule, owner, method, file, line, what);
-  }
-
-  /** Returns a copy that is at most a warning at registration. */
-  Finding warnOnly() {
-    return isWarnOnly ? this : new Finding(rule, owner, method, file, line, what, path, true);
   }
 
   /** Chooses which of a value's two taints (see {@link Scan}) to report. */

@@ -123,7 +123,6 @@ final class Functions {
             from.allowed(),
             each,
             from.level(),
-            from.isWarnOnly() || declaration.inInitializer,
             declaration.isOriginal);
     scan.effectVisibility().checkFunction(declarationVisit, function, declaration.line);
     Frame frame = new Frame();

@@ -81,7 +81,7 @@ final class IterationOrder {
       return value == null ? null : value.nondeterminism();
     }
     return HASHED.contains(owner) && !value.ordered()
-        ? new Nondeterminism(Degree.BAG, MethodCall.shown(owner), false)
+        ? new Nondeterminism(Degree.BAG, MethodCall.shown(owner))
         : null;
   }
 
@@ -102,7 +102,7 @@ final class IterationOrder {
     Nondeterminism copied = call.argument(0).nondeterminism();
     if (HASHED.contains(call.owner())) {
       return instance.nondeterminism(
-          new Nondeterminism(Degree.BAG, MethodCall.shown(call.owner()), false));
+          new Nondeterminism(Degree.BAG, MethodCall.shown(call.owner())));
     }
     if (SORTED.matcher(call.owner()).matches()) {
       boolean comparatorHasTies =
@@ -117,7 +117,7 @@ final class IterationOrder {
     if (INSERTION_ORDERED.matcher(call.owner()).matches()) {
       return copied == null
           ? instance.ordered(true)
-          : instance.nondeterminism(atLeast(copied, Degree.SEQUENCE).warnOnly());
+          : instance.nondeterminism(atLeast(copied, Degree.SEQUENCE));
     }
     Nondeterminism zone = DefaultZone.ofNewFormat(call);
     if (zone != null) {
@@ -165,7 +165,7 @@ final class IterationOrder {
     }
     return switch (call.name()) {
       case "firstKey", "lastKey", "firstEntry", "lastEntry", "pollFirstEntry", "pollLastEntry" ->
-          nondeterminism.as(Degree.CHOICE).warnOnly();
+          nondeterminism.as(Degree.CHOICE);
       case "stream",
           "parallelStream",
           "toArray",
@@ -197,9 +197,7 @@ final class IterationOrder {
               ? nondeterminism.as(Degree.CHOICE)
               : null;
       case "equals", "hashCode", "indexOf" ->
-          nondeterminism.degree() == Degree.SEQUENCE
-              ? nondeterminism.as(Degree.CHOICE).warnOnly()
-              : null;
+          nondeterminism.degree() == Degree.SEQUENCE ? nondeterminism.as(Degree.CHOICE) : null;
       default -> null;
     };
   }
@@ -214,20 +212,16 @@ final class IterationOrder {
     boolean isRounded =
         call.owner().equals("java/util/stream/DoubleStream") && call.name().matches("sum|average");
     if (nondeterminism == null || ORDER_INDEPENDENT.matcher(call.name()).matches()) {
-      return nondeterminism != null && isRounded
-          ? nondeterminism.as(Degree.CHOICE).warnOnly()
-          : null;
+      return nondeterminism != null && isRounded ? nondeterminism.as(Degree.CHOICE) : null;
     }
     if (nondeterminism.degree() == Degree.CHOICE || STREAM_STEP.matcher(call.name()).matches()) {
       return nondeterminism;
     }
     return switch (call.name()) {
       // Ties keep their original order. Only some comparators are known to produce ties.
-      case "sorted" -> call.last().known() == Known.Ties.TIES ? nondeterminism.warnOnly() : null;
+      case "sorted" -> call.last().known() == Known.Ties.TIES ? nondeterminism : null;
       case "max", "min" ->
-          call.last().known() == Known.Ties.TIES
-              ? nondeterminism.as(Degree.CHOICE).warnOnly()
-              : null;
+          call.last().known() == Known.Ties.TIES ? nondeterminism.as(Degree.CHOICE) : null;
       case "toList", "toArray", "iterator", "spliterator" -> nondeterminism;
       case "reduce" -> commutes(call) ? null : nondeterminism.as(Degree.CHOICE);
       default -> nondeterminism.as(Degree.CHOICE);
@@ -243,7 +237,7 @@ final class IterationOrder {
 
   private static @Nullable Nondeterminism ofFactory(MethodCall call) {
     String source = MethodCall.shown(call.owner()) + "." + call.name() + "()";
-    Nondeterminism bag = new Nondeterminism(Degree.BAG, source, false);
+    Nondeterminism bag = new Nondeterminism(Degree.BAG, source);
     return switch (call.owner()) {
       case "java/util/Set" ->
           call.name().equals("of") && parameters(call) >= 2 || call.name().equals("copyOf")
@@ -256,7 +250,7 @@ final class IterationOrder {
               : null;
       case "java/util/concurrent/ConcurrentHashMap" -> call.name().equals("newKeySet") ? bag : null;
       // Library factories reveal the type: Guava's Maps.newHashMap(), Kotlin's hashMapOf().
-      default -> isMadeByLibrary(call) ? bag.warnOnly() : null;
+      default -> isMadeByLibrary(call) ? bag : null;
     };
   }
 
@@ -288,13 +282,11 @@ final class IterationOrder {
     boolean isText = call.returned().equals("Ljava/lang/String;") || call.returned().equals("[B");
     if (call.owner().equals("java/util/Collections")
         && ORDER_INDEPENDENT_UTILITIES.contains(call.name())) {
-      return call.last().known() == Known.Ties.TIES
-          ? nondeterminism.as(Degree.CHOICE).warnOnly()
-          : null;
+      return call.last().known() == Known.Ties.TIES ? nondeterminism.as(Degree.CHOICE) : null;
     }
     if (COLLECTIONS.matcher(call.owner()).matches() && !isText && call.returned().length() > 1) {
       return nondeterminism.degree() == Degree.BAG && call.owner().equals("java/util/List")
-          ? nondeterminism.as(Degree.SEQUENCE).warnOnly()
+          ? nondeterminism.as(Degree.SEQUENCE)
           : nondeterminism;
     }
     if (call.owner().startsWith("kotlin/collections/") && !isText) {
@@ -303,24 +295,17 @@ final class IterationOrder {
     if (CallRules.isText(call)) {
       return nondeterminism.as(Degree.CHOICE);
     }
-    boolean isPlatform = call.owner().startsWith("java/");
-    return isText
-        ? isPlatform
-            ? nondeterminism.as(Degree.CHOICE)
-            : nondeterminism.as(Degree.CHOICE).warnOnly()
-        : null;
+    return isText ? nondeterminism.as(Degree.CHOICE) : null;
   }
 
   /** Models Kotlin's extension functions on collections. */
   private static @Nullable Nondeterminism extension(
       MethodCall call, Nondeterminism nondeterminism) {
     if (call.returned().equals("Ljava/util/List;")) {
-      return call.name().startsWith("sorted")
-          ? null
-          : atLeast(nondeterminism, Degree.SEQUENCE).warnOnly();
+      return call.name().startsWith("sorted") ? null : atLeast(nondeterminism, Degree.SEQUENCE);
     }
     return call.name().matches("(first|last|elementAt).*")
-        ? nondeterminism.as(Degree.CHOICE).warnOnly()
+        ? nondeterminism.as(Degree.CHOICE)
         : null;
   }
 
@@ -350,9 +335,9 @@ final class IterationOrder {
 
   private static Known collector(MethodCall call) {
     String source = "Collectors." + call.name() + "()";
-    Nondeterminism bag = new Nondeterminism(Degree.BAG, source, false);
+    Nondeterminism bag = new Nondeterminism(Degree.BAG, source);
     Known.Collects list =
-        new Known.Collects(new Nondeterminism(Degree.SEQUENCE, source, false), false, null);
+        new Known.Collects(new Nondeterminism(Degree.SEQUENCE, source), false, null);
     Known.Lambda last = call.last().lambda();
     Known.Collects inner =
         call.arguments().stream()
@@ -380,7 +365,7 @@ final class IterationOrder {
         String resultType = last == null ? "" : ClassIndex.internal(last.target().owner());
         yield HASHED.contains(resultType)
             ? new Known.Collects(
-                new Nondeterminism(Degree.BAG, MethodCall.shown(resultType), false), true, null)
+                new Nondeterminism(Degree.BAG, MethodCall.shown(resultType)), true, null)
             : SORTED.matcher(resultType).matches() ? new Known.Collects(null, false, null) : list;
       }
       case "collectingAndThen" -> inner == null ? list : withFinisher(inner, last);
@@ -388,11 +373,9 @@ final class IterationOrder {
       case "toList", "toUnmodifiableList" -> list;
       case "reducing" ->
           new Known.Collects(
-              commutes(call) ? null : new Nondeterminism(Degree.CHOICE, source, false),
-              false,
-              null);
+              commutes(call) ? null : new Nondeterminism(Degree.CHOICE, source), false, null);
       case "joining", "teeing", "summingDouble", "averagingDouble" ->
-          new Known.Collects(new Nondeterminism(Degree.CHOICE, source, false), false, null);
+          new Known.Collects(new Nondeterminism(Degree.CHOICE, source), false, null);
       default -> new Known.Collects(null, false, null);
     };
   }
@@ -411,7 +394,7 @@ final class IterationOrder {
             ? ClassIndex.internal(last.target().owner())
             : last.target().lookupDescriptor().replaceAll(".*\\)L?|;$", "");
     return resultType.equals("java/util/List") || INSERTION_ORDERED.matcher(resultType).matches()
-        ? new Known.Collects(nondeterminism.as(Degree.SEQUENCE).warnOnly(), true, null)
+        ? new Known.Collects(nondeterminism.as(Degree.SEQUENCE), true, null)
         : collector;
   }
 }

@@ -28,9 +28,6 @@ public final class KnownCalls {
     this.files = files;
   }
 
-  /** A rule that a call breaks; it only warns at registration if release 0.1.0 did not know it. */
-  record Broken(Rule rule, boolean isWarnOnly) {}
-
   private static final class Shipped {
     static final RuleFile FILE = read();
 
@@ -58,21 +55,13 @@ public final class KnownCalls {
   }
 
   /** The rule that a call breaks whatever its arguments are, or null. */
-  @Nullable Broken broken(String owner, String name, String descriptor) {
-    RuleFile.Line customRule = inFiles(owner, name, descriptor);
-    if (customRule != null) {
-      return customRule.rule() == null ? null : new Broken(customRule.rule(), false);
+  @Nullable Rule broken(String owner, String name, String descriptor) {
+    RuleFile.Line line = inFiles(owner, name, descriptor);
+    // Using a library's exception is harmless, even if the library itself violates a rule.
+    if (line == null && !ClassIndex.isThrowable(owner)) {
+      line = Shipped.FILE.find(owner, name, descriptor);
     }
-    if (ClassIndex.isThrowable(owner)) {
-      // Using a library's exception is harmless, even if the library itself violates a rule.
-      return null;
-    }
-    RuleFile.Line line = Shipped.FILE.find(owner, name, descriptor);
-    RuleTable.Entry tableEntry = RuleTable.of(owner, name, descriptor);
-    if (tableEntry != null && (line == null || line.weight() <= tableEntry.owner().length())) {
-      return new Broken(tableEntry.rule(), false);
-    }
-    return line == null || line.rule() == null ? null : new Broken(line.rule(), true);
+    return line == null ? null : line.rule();
   }
 
   /** Whether a call is known to be a pure function. */

@@ -295,7 +295,7 @@ final class MethodScan {
       case MonitorInstruction monitor -> {
         state.pop();
         if (monitor.opcode() == Opcode.MONITORENTER) {
-          visit.report(Rule.LOCK, "synchronized block", line, false);
+          visit.report(Rule.LOCK, "synchronized block", line);
         }
       }
       case BranchInstruction branch -> branch(state, branch);
@@ -355,9 +355,7 @@ final class MethodScan {
     state.pop();
     Value array = state.pop();
     if (array.holder() != null) {
-      boolean isWarnOnly = array.holder().equals(Services.SHARED);
-      visit.report(
-          Rule.STATIC_STATE, "assignment to an element of " + array.holder(), line, isWarnOnly);
+      visit.report(Rule.STATIC_STATE, "assignment to an element of " + array.holder(), line);
     }
     if (!state.isEmpty() && state.peek().equals(array) && array.type().startsWith("[")) {
       state.pop();
@@ -539,8 +537,8 @@ final class MethodScan {
       return;
     }
     end = endOfElse(end);
-    conditions.add(new Condition(end, state.depth(), taint.warnOnly()));
-    calls.setConditionTaint(taint.warnOnly());
+    conditions.add(new Condition(end, state.depth(), taint));
+    calls.setConditionTaint(taint);
   }
 
   private void leaveConditions() {
@@ -600,8 +598,7 @@ final class MethodScan {
           visit.report(
               Rule.ENVIRONMENT,
               "assignment to " + shown + Advice.GUARDED_BY_LOG_LEVEL + calls.level(),
-              line,
-              true);
+              line);
         }
       }
       default ->

@@ -37,7 +37,7 @@ final class Nested {
             || nondeterminism.degree() == Degree.CHOICE
             || DefaultZone.isCauseOf(nondeterminism)
         ? element.inner()
-        : Nondeterminism.join(element.inner(), nondeterminism.warnOnly());
+        : Nondeterminism.join(element.inner(), nondeterminism);
   }
 
   /** What a call returns, with what is known of the collections in it. */

@@ -69,7 +69,7 @@ final class ReturnedValues {
         && inferredValue.nondeterminism() == null) {
       // A generated record method, which uses the components.
       Nondeterminism text = text(call.receiver());
-      return result.nondeterminism(text == null ? null : text.warnOnly());
+      return result.nondeterminism(text);
     }
     boolean isMoreExact =
         !inferredValue.type().isEmpty() && !scan.services().isConcrete(result.type());
@@ -85,7 +85,7 @@ final class ReturnedValues {
     for (Value each : call.arguments()) {
       taint = taint == null ? each.taint() : taint;
     }
-    return inferredValue.tainted(taint == null ? null : taint.warnOnly()).at(place(call));
+    return inferredValue.tainted(taint).at(place(call));
   }
 
   private static Value created(MethodCall call, Value result) {
@@ -141,12 +141,7 @@ final class ReturnedValues {
     String reason = scan.identity(value).text();
     return reason.isEmpty()
         ? null
-        : new Nondeterminism(
-            Rule.IDENTITY,
-            Degree.CHOICE,
-            "the string form of " + reason,
-            "",
-            reason.contains(" in "));
+        : new Nondeterminism(Rule.IDENTITY, Degree.CHOICE, "the string form of " + reason, "");
   }
 
   /** Returns the result of a string concatenation. */

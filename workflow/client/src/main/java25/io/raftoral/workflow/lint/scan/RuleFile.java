@@ -6,19 +6,21 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A file with one rule per line, such as {@code clock com.acme.Ticks#now(String)}. The rule {@code
  * pure} declares a pure function. Omitting the parentheses matches all overloads, omitting the
- * method matches the whole class, and a star is a wildcard in the class name. The most specific
- * line wins.
+ * method matches the whole class, and a star is a wildcard. {@code {a|b}} repeats the line for each
+ * alternative. The most specific line wins.
  */
 final class RuleFile {
   private static final Pattern COMMENT = Pattern.compile("(?:#(?= )|^#|\0).*");
   private static final Pattern WHITESPACE = Pattern.compile("\\s+");
-  private static final Pattern TARGET = Pattern.compile("[\\w.$*]+(#\\w+(\\([^()]*\\))?)?");
+  private static final Pattern TARGET = Pattern.compile("[\\w.$*]+(#[\\w*]+(\\([^()]*\\))?)?");
+  private static final Pattern ALTERNATIVES = Pattern.compile("\\{([^{}]*)}");
 
   private final Map<String, List<Line>> classes = new HashMap<>();
   private final List<Line> patterns = new ArrayList<>();
@@ -44,8 +46,16 @@ final class RuleFile {
     }
 
     private boolean isFor(String name, String descriptor) {
-      return (method.isEmpty() || method.equals(name))
-          && (parameters == null || parameters.equals(simple(descriptor)));
+      return (method.isEmpty() || matches(method, name))
+          && (parameters == null || matches(parameters, simple(descriptor)));
+    }
+
+    private static boolean matches(String wanted, String text) {
+      int star = wanted.indexOf('*');
+      return star < 0
+          ? wanted.equals(text)
+          : text.startsWith(wanted.substring(0, star))
+              && text.substring(star).endsWith(wanted.substring(star + 1));
     }
   }
 
@@ -70,6 +80,13 @@ final class RuleFile {
   }
 
   private void add(String line, String location) {
+    Matcher group = ALTERNATIVES.matcher(line);
+    if (group.find()) {
+      for (String each : group.group(1).split("[|]", -1)) {
+        add(line.substring(0, group.start()) + each + line.substring(group.end()), location);
+      }
+      return;
+    }
     String[] parts = WHITESPACE.split(line, 2);
     Rule rule = Rule.find(parts[0]);
     boolean isPure = parts[0].equals("pure");

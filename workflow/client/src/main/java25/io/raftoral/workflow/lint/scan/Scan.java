@@ -96,7 +96,7 @@ public final class Scan {
 
   private final Map<String, List<Declared>> overriding = new HashMap<>();
   private final Map<String, Boolean> effects = new HashMap<>();
-  private final Map<String, Optional<KnownCalls.Broken>> violationsByCall = new HashMap<>();
+  private final Map<String, Optional<Rule>> violationsByCall = new HashMap<>();
   private final Set<String> exempt = new HashSet<>();
   private final Map<Finding, Finding> findings = new LinkedHashMap<>();
   private final Map<String, Finding> consequences = new HashMap<>();
@@ -510,7 +510,7 @@ public final class Scan {
   }
 
   /** The rule that a call breaks by its name alone, or null. */
-  KnownCalls.@Nullable Broken broken(String owner, String name, String descriptor) {
+  @Nullable Rule broken(String owner, String name, String descriptor) {
     return violationsByCall
         .computeIfAbsent(
             owner + "." + name + descriptor,
@@ -580,7 +580,7 @@ public final class Scan {
       // A placeholder that ends recursion.
       outcomes.put(key, Outcome.UNKNOWN);
       if (visit.in().method().flags().has(AccessFlag.SYNCHRONIZED)) {
-        visit.report(Rule.LOCK, "synchronized method", 0, false);
+        visit.report(Rule.LOCK, "synchronized method", 0);
       }
       if (checkedSuppressions.add(visit.key())) {
         Suppressions.check(visit);
@@ -637,7 +637,6 @@ public final class Scan {
                 Set.of(),
                 null,
                 null,
-                false,
                 isStatic && effectVisibility.isCopied(found)),
             List.of());
       }
@@ -650,34 +649,28 @@ public final class Scan {
    * @param origin the source of the nondeterminism, if known; only its first consequence is
    *     reported
    */
-  void report(Visit visit, Rule rule, String what, int line, boolean isWarnOnly, String origin) {
+  void report(Visit visit, Rule rule, String what, int line, String origin) {
     // A suppression cannot suppress a finding about itself.
     if (rule != Rule.SUPPRESSION && Suppressions.allows(visit, rule)) {
       return;
     }
-    Finding found = finding(visit, rule, what, line, visit.path(), isWarnOnly);
+    Finding found = finding(visit, rule, what, line, visit.path());
     Finding first = origin.isEmpty() ? found : consequences.putIfAbsent(rule + origin, found);
     if (first == null || first.place().equals(found.place())) {
-      findings.merge(found.place(), found, Scan::moreSevere);
-    } else if (first.isWarnOnly() && !found.isWarnOnly()) {
-      findings.remove(first.place());
-      consequences.put(rule + origin, found);
-      findings.put(found.place(), found);
+      findings.putIfAbsent(found.place(), found);
     }
   }
 
   /** Returns the taint for a violation in a static initializer, or null if it is suppressed. */
-  @Nullable Finding taint(Visit visit, KnownCalls.Broken violation, String what, int line) {
-    return Suppressions.allows(visit, violation.rule())
-        ? null
-        : finding(visit, violation.rule(), what, line, "", violation.isWarnOnly());
+  @Nullable Finding taint(Visit visit, Rule violation, String what, int line) {
+    return Suppressions.allows(visit, violation) ? null : finding(visit, violation, what, line, "");
   }
 
   /** Reports a read of a tainted field, at the call that caused the taint. */
-  void report(Visit reader, Finding taint, String field, boolean isWarnOnly) {
+  void report(Visit reader, Finding taint, String field) {
     if (!Suppressions.allows(reader, taint.rule())) {
       String what = taint.what() + " for " + field;
-      boolean warns = isWarnOnly || reader.isWarnOnly();
+
       Finding found =
           new Finding(
               taint.rule(),
@@ -686,14 +679,12 @@ public final class Scan {
               taint.file(),
               taint.line(),
               what,
-              reader.wholePath(),
-              warns);
-      findings.merge(found.place(), found, Scan::moreSevere);
+              reader.wholePath());
+      findings.putIfAbsent(found.place(), found);
     }
   }
 
-  private static Finding finding(
-      Visit visit, Rule rule, String what, int line, String path, boolean isWarnOnly) {
+  private static Finding finding(Visit visit, Rule rule, String what, int line, String path) {
     ClassModel owner = visit.in().owner();
     String file =
         owner
@@ -707,11 +698,6 @@ public final class Scan {
         file,
         line,
         what,
-        path,
-        isWarnOnly);
-  }
-
-  private static Finding moreSevere(Finding one, Finding other) {
-    return one.isWarnOnly() && !other.isWarnOnly() ? other : one;
+        path);
   }
 }

@@ -25,24 +25,21 @@ final class SinkChecks {
     scan = visit.scan();
   }
 
-  /**
-   * Checks a call's receiver and arguments. Release 0.1.0 did not check those of method references.
-   */
-  void call(MethodCall call, Opcode opcode, int line, boolean isReference) {
+  /** Checks a call's receiver and arguments. */
+  void call(MethodCall call, Opcode opcode, int line) {
     CallRules.check(visit, call, line);
-    checkHashCode(call, opcode, line, isReference);
+    checkHashCode(call, opcode, line);
     checkInjectedObject(call, line);
     Value receiver = call.receiver();
     if (receiver != null
         && receiver.sharedByBranches()
         && CallRules.isChange(call)
         && !CallRules.isSafeToShare(receiver, call)) {
-      visit.report(
-          Rule.THREAD, call.shown() + " on an object that parallel branches share", line, true);
+      visit.report(Rule.THREAD, call.shown() + " on an object that parallel branches share", line);
     }
   }
 
-  private void checkHashCode(MethodCall call, Opcode opcode, int line, boolean isReference) {
+  private void checkHashCode(MethodCall call, Opcode opcode, int line) {
     Value receiver = call.receiver();
     boolean hashesReceiver =
         call.name().equals("hashCode")
@@ -52,8 +49,8 @@ final class SinkChecks {
       boolean isUnknown = receiver.type().isEmpty() || receiver.type().equals("java/lang/Object");
       String reason = scan.identity(isUnknown ? receiver.typed(call.owner()) : receiver).hash();
       if (!reason.isEmpty()) {
-        boolean isWarnOnly = reason.contains(" in ") || isReference && !isUnknown;
-        visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line, isWarnOnly);
+
+        visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line);
       }
     }
     boolean hashesArguments =
@@ -63,7 +60,7 @@ final class SinkChecks {
       String reason =
           each.type().startsWith("[") ? each.identity().hash() : scan.identity(each).hash();
       if (!reason.isEmpty()) {
-        visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line, true);
+        visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line);
       }
     }
   }
@@ -74,8 +71,7 @@ final class SinkChecks {
     if (clock.injectedType() != null
         && clock.type().equals("java/time/Clock")
         && call.name().equals("now")) {
-      visit.report(
-          Rule.CLOCK, call.shown() + " of a clock" + Advice.ON_INJECTED_OBJECT, line, true);
+      visit.report(Rule.CLOCK, call.shown() + " of a clock" + Advice.ON_INJECTED_OBJECT, line);
     }
     Value receiver = call.receiver();
     if (receiver == null || receiver.injectedType() == null || isHarmless(call)) {
@@ -100,7 +96,7 @@ final class SinkChecks {
               : call.owner().matches("java/util/(Random|SplittableRandom|random/.*)")
                   ? Rule.RANDOM
                   : Rule.IO;
-      visit.report(rule, call.shown() + Advice.ON_INJECTED_OBJECT, line, true);
+      visit.report(rule, call.shown() + Advice.ON_INJECTED_OBJECT, line);
     }
   }
 

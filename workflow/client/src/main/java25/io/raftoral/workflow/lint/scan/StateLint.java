@@ -80,8 +80,7 @@ public final class StateLint {
                         each.file(),
                         each.line(),
                         each.what() + Advice.WITH_A_BODY,
-                        each.path(),
-                        each.isWarnOnly())
+                        each.path())
                     : each)
         .toList();
   }

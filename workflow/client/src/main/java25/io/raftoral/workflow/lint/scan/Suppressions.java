@@ -114,11 +114,11 @@ public final class Suppressions {
       return;
     }
     if (Annotated.string(annotation, "reason", "").isBlank()) {
-      visit.report(Rule.SUPPRESSION, "@AllowNondeterminism without a reason", 0, false);
+      visit.report(Rule.SUPPRESSION, "@AllowNondeterminism without a reason", 0);
     }
     for (String each : Annotated.strings(annotation, "rules")) {
       if (Rule.find(each) == null) {
-        visit.report(Rule.SUPPRESSION, "@AllowNondeterminism of \"" + each + "\"", 0, true);
+        visit.report(Rule.SUPPRESSION, "@AllowNondeterminism of \"" + each + "\"", 0);
       }
     }
   }

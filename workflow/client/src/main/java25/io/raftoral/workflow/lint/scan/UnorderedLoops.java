@@ -331,7 +331,7 @@ final class UnorderedLoops {
         element.known() instanceof Known.Whole || element.known() instanceof Known.Constant;
     return each == null || isLoopCarried(one.place()) == isLoopCarried(other.place()) || isExact
         ? null
-        : each.as(Degree.CHOICE).warnOnly();
+        : each.as(Degree.CHOICE);
   }
 
   static boolean isElement(String place) {

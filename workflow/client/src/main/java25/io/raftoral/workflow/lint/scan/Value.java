@@ -57,29 +57,22 @@ record Value(
    * @param rule the rule to report
    * @param source the cause, such as "HashSet" or "Set.of()"
    * @param origin the cause's method and line, which deduplicates findings; empty if unknown
-   * @param isWarnOnly whether it is at most a warning at registration, because release 0.1.0 did
-   *     not detect it
    */
-  record Nondeterminism(
-      Rule rule, Degree degree, String source, String origin, boolean isWarnOnly) {
-    Nondeterminism(Degree degree, String source, boolean isWarnOnly) {
-      this(Rule.UNORDERED, degree, source, "", isWarnOnly);
+  record Nondeterminism(Rule rule, Degree degree, String source, String origin) {
+    Nondeterminism(Degree degree, String source) {
+      this(Rule.UNORDERED, degree, source, "");
     }
 
     Nondeterminism from(String place) {
-      return origin.isEmpty() ? new Nondeterminism(rule, degree, source, place, isWarnOnly) : this;
+      return origin.isEmpty() ? new Nondeterminism(rule, degree, source, place) : this;
     }
 
     Nondeterminism named(String other) {
-      return new Nondeterminism(rule, degree, other, origin, isWarnOnly);
+      return new Nondeterminism(rule, degree, other, origin);
     }
 
     Nondeterminism as(Degree other) {
-      return degree == other ? this : new Nondeterminism(rule, other, source, origin, isWarnOnly);
-    }
-
-    Nondeterminism warnOnly() {
-      return isWarnOnly ? this : new Nondeterminism(rule, degree, source, origin, true);
+      return degree == other ? this : new Nondeterminism(rule, other, source, origin);
     }
 
     static @Nullable Nondeterminism join(
@@ -155,7 +148,7 @@ record Value(
       /** Like {@link #of}, for the collections nested in the result. */
       @Nullable Nondeterminism inside(@Nullable Nondeterminism elements) {
         Nondeterminism nondeterminism = inner == null ? null : inner.of(elements);
-        return nondeterminism == null ? null : nondeterminism.warnOnly();
+        return nondeterminism;
       }
     }
 

@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * @param allowed the IDs of the rules that callers suppress; a star for all
  * @param each the enclosing unordered iteration, or null
  * @param level the log level check that guards the call, or null
- * @param isWarnOnly whether findings are at most warnings at registration, because release 0.1.0
- *     did not reach this code
  * @param isOriginal whether the code executes in its original class, although that has a woven copy
  */
 record Visit(
@@ -32,7 +30,6 @@ record Visit(
     Set<String> allowed,
     @Nullable Nondeterminism each,
     @Nullable String level,
-    boolean isWarnOnly,
     boolean isOriginal) {
 
   /** The maximum number of callers in a message. */
@@ -48,7 +45,6 @@ record Visit(
         Suppressions.forCallees(in, Set.of()),
         null,
         null,
-        false,
         false);
   }
 
@@ -96,22 +92,16 @@ record Visit(
   }
 
   /** Reports a rule violation. */
-  void report(Rule rule, String what, int line, boolean isWarnOnly) {
+  void report(Rule rule, String what, int line) {
     if (!inInitializer) {
-      scan.report(this, rule, what, line, isWarnOnly || this.isWarnOnly, "");
+      scan.report(this, rule, what, line, "");
     }
   }
 
   /** Reports the use of a nondeterministic value. */
   void report(Nondeterminism nondeterminism, String what, int line) {
     if (!inInitializer) {
-      scan.report(
-          this,
-          nondeterminism.rule(),
-          what,
-          line,
-          nondeterminism.isWarnOnly() || isWarnOnly,
-          nondeterminism.origin());
+      scan.report(this, nondeterminism.rule(), what, line, nondeterminism.origin());
     }
   }
 }

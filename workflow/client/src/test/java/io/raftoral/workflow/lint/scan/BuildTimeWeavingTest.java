@@ -45,7 +45,7 @@ class BuildTimeWeavingTest {
         new Program(
             "Built",
             "",
-            "@Replicated int n; class In { void up() { n++; } } @SideEffect private int one() { return 1; }"
+            "@Replicated int n; class In { void up() { n++; } } @SideEffect(timeout = \"1s\") private int one() { return 1; }"
                 + " public int run() { new In().up(); n += one(); return n; }");
     Programs.assertCompiles(Programs.compile(directory, List.of(program), List.of("-proc:none")));
 
@@ -78,8 +78,7 @@ class BuildTimeWeavingTest {
         @Query long n() { return n; }
         """;
     Programs.assertCompiles(
-        Programs.compile(
-            directory, List.of(new Program("Shop", "", body, 2)), List.of("-proc:none")));
+        Programs.compile(directory, List.of(new Program("Shop", "", body)), List.of("-proc:none")));
     WeaveMain.weave(directory);
 
     try (var loader =
@@ -97,14 +96,14 @@ class BuildTimeWeavingTest {
       throws Exception {
     String body =
         """
-        interface Bank { @SideEffect void pay(); }
-        interface Stock { @SideEffect void reserve(); }
-        interface Mailing { @SideEffect default void mail() {} }
+        interface Bank { @SideEffect(timeout = "1s") void pay(); }
+        interface Stock { @SideEffect(timeout = "1s") void reserve(); }
+        interface Mailing { @SideEffect(timeout = "1s") default void mail() {} }
         interface Unused {}
         static class Base { Bank bank; void charge() { bank.pay(); } }
-        @DistributedWorkflow(edition = 2) static class Sale extends Base implements Mailing {
+        @DistributedWorkflow static class Sale extends Base implements Mailing {
           Stock stock;
-          @SideEffect void own() { stock.reserve(); }
+          @SideEffect(timeout = "1s") void own() { stock.reserve(); }
           public void run() {
             own(); charge(); mail(); stock.reserve(); List.of(bank).forEach(Bank::pay);
           }
@@ -114,24 +113,11 @@ class BuildTimeWeavingTest {
   }
 
   @Test
-  void anUnwovenSuperclassIsAlsoReportedInEditionOne() throws Exception {
-    String body =
-        """
-        static class Base { @SideEffect void pay() {} }
-        @DistributedWorkflow(edition = 1) static class Sale extends Base {
-          @SideEffect void own() {}
-          public void run() { own(); pay(); }
-        }
-        """;
-    assertMissed(body, "Base", "pay");
-  }
-
-  @Test
-  void editionThreeRejectsACallThatTheBuildDidNotWeave() throws Exception {
+  void aSuperclassThatTheBuildDidNotWeaveIsRejected() throws Exception {
     String body =
         """
         static class Base { @SideEffect(timeout = "1s") void pay() {} }
-        @DistributedWorkflow(edition = 3) static class Sale extends Base {
+        @DistributedWorkflow static class Sale extends Base {
           @SideEffect(timeout = "1s") void own() {}
           public void run() { own(); pay(); }
         }
@@ -143,8 +129,7 @@ class BuildTimeWeavingTest {
 
   private Scan.Result scanWovenWithout(String body, String inAnotherModule) throws Exception {
     Programs.assertCompiles(
-        Programs.compile(
-            directory, List.of(new Program("Shop", "", body, 2)), List.of("-proc:none")));
+        Programs.compile(directory, List.of(new Program("Shop", "", body)), List.of("-proc:none")));
     Path file = directory.resolve("Shop$" + inAnotherModule + ".class");
     Path hidden = Files.move(file, directory.resolve("hidden"));
     WeaveMain.weave(directory);
@@ -163,10 +148,10 @@ class BuildTimeWeavingTest {
       throws Exception {
     Scan.Result result = scanWovenWithout(body, inAnotherModule);
 
-    assertThat(result.findings()).isEmpty();
-    assertThat(result.notes().stream().map(Finding::member).collect(Collectors.joining()))
+    assertThat(result.notes()).isEmpty();
+    assertThat(result.findings().stream().map(Finding::member).collect(Collectors.joining()))
         .isEqualTo(unrecorded);
-    assertThat(result.notes()).allMatch(each -> each.message().contains("WeaveMain"));
+    assertThat(result.findings()).allMatch(each -> each.message().contains("WeaveMain"));
   }
 
   @Test
@@ -177,7 +162,7 @@ class BuildTimeWeavingTest {
             "",
             """
             @Replicated int n;
-            @SideEffect private int charge(int cents, String card) {
+            @SideEffect(timeout = "1s") private int charge(int cents, String card) {
               long fee = cents / 10;
               return (int) fee;
             }

@@ -30,7 +30,7 @@ class CatchLintTest {
             final HttpResponse<String> answer;
             Refused(HttpResponse<String> answer) { this.answer = answer; }
           }
-          @SideEffect void pay() throws Declined {}
+          @SideEffect(timeout = "1s", notOn = Exception.class) void pay() throws Declined {}
           void again() throws Declined { pay(); }
           public void run() {
             try { "local".length(); } catch (Refused e) {}
@@ -47,7 +47,7 @@ class CatchLintTest {
         new ArrayList<>(List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor"));
     options.addAll(List.of(more));
     return Programs.compile(directory, List.of(SHOP), options).stream()
-        .filter(each -> each.getMessage(Locale.ROOT).startsWith("catch ("))
+        .filter(each -> each.getMessage(Locale.ROOT).startsWith("[value] catch ("))
         .toList();
   }
 

@@ -167,6 +167,36 @@ class CompilationLintTest {
   }
 
   @Test
+  void onlyEditionThreeCanBeDeclared() {
+    List<Program> programs = new ArrayList<>();
+    for (int edition = 1; edition <= 3; edition++) {
+      programs.add(
+          new Program(
+              "Annotated" + edition,
+              "",
+              "public void run() {} @DistributedWorkflow(name = \"e"
+                  + edition
+                  + "\", edition = "
+                  + edition
+                  + ") static class In { public void run() {} }"));
+      programs.add(
+          new Program(
+              "Plain" + edition,
+              "",
+              "Object type = WorkflowType.of(\"p\", 1, String.class, String.class, (c, in) -> in).withEdition("
+                  + edition
+                  + ");"));
+    }
+
+    assertThat(Programs.compile(directory, programs, PROCESSOR))
+        .allMatch(each -> each.getKind() == Diagnostic.Kind.ERROR)
+        .allMatch(each -> each.getMessage(Locale.ROOT).contains("docs/edition-1.md#upgrade-steps"))
+        .extracting(each -> each.getSource().getName())
+        .containsExactlyInAnyOrder(
+            "/Annotated1.java", "/Annotated2.java", "/Plain1.java", "/Plain2.java");
+  }
+
+  @Test
   void failedCompilationIsNotScanned() {
     Program broken =
         new Program("Broken", "", "public long run() { return System.nanoTime() + \"\"; }");

@@ -9,7 +9,6 @@ import java.util.List;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the programs that the lint accepts from javac through the Eclipse compiler. */
@@ -48,23 +47,16 @@ class EclipseCompilerIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"state.txt, 1", "editions.txt, 2"})
-  void validUseOfStateAndExceptionsIsAlsoAcceptedFromEcj(String file, int edition)
-      throws IOException {
+  @ValueSource(strings = {"state.txt", "cleanup-and-writes.txt"})
+  void validUseOfStateAndExceptionsIsAlsoAcceptedFromEcj(String file) throws IOException {
     List<Program> programs =
-        Programs.read(file).stream()
-            .filter(
-                each ->
-                    each.body().startsWith("//\n")
-                        && each.source().contains("@DistributedWorkflow"))
-            .map(
-                each ->
-                    new Program(
-                            each.name(),
-                            "",
-                            each.body() + (edition == 2 ? EditionLintTest.STEPS : ""))
-                        .inEdition(edition))
-            .toList();
+        (file.equals("state.txt") ? Programs.read(file) : Programs.readWithMembers(file))
+            .stream()
+                .filter(
+                    each ->
+                        each.body().startsWith("//\n")
+                            && each.source().contains("@DistributedWorkflow"))
+                .toList();
     IdiomsTest.compileWithEcj(directory, programs);
 
     assertThat(programs)

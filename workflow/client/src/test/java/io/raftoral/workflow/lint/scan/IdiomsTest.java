@@ -32,8 +32,7 @@ class IdiomsTest {
   @ParameterizedTest
   @ValueSource(strings = {"javac", "ecj"})
   void onlyWrongProgramsHaveFindings(String compiler) throws Exception {
-    List<Program> programs =
-        Programs.read("idioms.txt").stream().map(each -> each.inEdition(2)).toList();
+    List<Program> programs = Programs.read("idioms.txt");
     if (compiler.equals("ecj")) {
       compileWithEcj(directory, programs);
     } else {
@@ -72,7 +71,7 @@ class IdiomsTest {
     StateLint state = Programs.stateLint(directory, name);
     return Stream.concat(
             state.withoutSafeSharing(Programs.scan(directory, name)).stream().map(Finding::message),
-            state.advisories().stream().map(StateLint.Advisory::message))
+            state.advisories().stream().map(LintMessage::message))
         .toList();
   }
 

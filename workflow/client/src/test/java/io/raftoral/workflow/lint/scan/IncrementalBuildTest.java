@@ -51,7 +51,7 @@ class IncrementalBuildTest {
         """
         package com.acme.shop;
         import com.acme.orders.Labels;
-        @io.raftoral.workflow.annotation.DistributedWorkflow(edition = 1)
+        @io.raftoral.workflow.annotation.DistributedWorkflow
         public class Checkout {
           public String run(String order) {
             return new Labels().label(order);

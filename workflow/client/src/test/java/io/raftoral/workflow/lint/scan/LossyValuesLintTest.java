@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.scan.Programs.Program;
-import io.raftoral.workflow.weave.WorkflowShape;
 import java.io.IOException;
 import java.lang.classfile.ClassModel;
 import java.nio.file.Path;
@@ -45,8 +44,8 @@ class LossyValuesLintTest {
                 .or(ClassSource.of(LossyValuesLintTest.class.getClassLoader())));
     ClassModel model = Objects.requireNonNull(index.find(name));
     return Stream.concat(
-            PayloadTypes.of(index, model).stream().map(WorkflowShape.Problem::message),
-            LostValues.in(index, model).stream().map(Misuse::message))
+            PayloadTypes.of(index, model).stream().map(LintMessage::message),
+            LostValues.in(index, model).stream().map(LintMessage::message))
         .toList();
   }
 
@@ -96,14 +95,15 @@ class LossyValuesLintTest {
         .hasSize(6)
         .anyMatch(
             each ->
-                each.startsWith("of(…) in Shop.<clinit>")
+                each.startsWith("[value] of(…) in Shop.<clinit>")
                     && each.contains("Animal is an interface"))
-        .anyMatch(each -> each.startsWith("replicated(…)") && each.contains("Stock.free"))
+        .anyMatch(each -> each.startsWith("[value] replicated(…)") && each.contains("Stock.free"))
         .anyMatch(
-            each -> each.startsWith("TypeRef(…)") && each.contains("Point cannot be a map key"))
-        .anyMatch(each -> each.startsWith("receive(…)"))
-        .anyMatch(each -> each.startsWith("onUpdate(…)") && each.contains("BitSet"))
-        .anyMatch(each -> each.startsWith("compute(…)"));
+            each ->
+                each.startsWith("[value] TypeRef(…)") && each.contains("Point cannot be a map key"))
+        .anyMatch(each -> each.startsWith("[value] receive(…)"))
+        .anyMatch(each -> each.startsWith("[value] onUpdate(…)") && each.contains("BitSet"))
+        .anyMatch(each -> each.startsWith("[value] compute(…)"));
   }
 
   @Test
@@ -165,11 +165,11 @@ class LossyValuesLintTest {
             each ->
                 assertThat(each)
                     .isEqualTo(
-                        "withTimeout(…) in Shop.pay builds a side effect that is never called: add .call()"),
+                        "[io] withTimeout(…) in Shop.pay builds a side effect that is never called: add .call()"),
             each ->
                 assertThat(each)
                     .startsWith(
-                        "call(…) in Shop.pay is in a try whose catch (Shop.Declined) never matches")
+                        "[io] call(…) in Shop.pay is in a try whose catch (Shop.Declined) never matches")
                     .contains("isA(Shop.Declined.class)"));
   }
 

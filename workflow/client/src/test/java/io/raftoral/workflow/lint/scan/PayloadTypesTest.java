@@ -34,7 +34,7 @@ class PayloadTypesTest {
         "public Thread run() { return null; }",
         "public void run(List<Function<String, String>> in) {}",
         "public void run() {} @Update Iterator<String> names() { return null; }",
-        "public void run() {} @SideEffect InputStream read() { return null; }",
+        "public void run() {} @SideEffect(timeout = \"1s\") InputStream read() { return null; }",
         "record Order(String id, Supplier<String> name) {} public void run(Order order) {}",
         "static class Order { List<Line> lines; } static class Line { Order order; } public void run(Order order) {}"
       })
@@ -42,7 +42,7 @@ class PayloadTypesTest {
     assertThat(diagnostics(body))
         .singleElement()
         .asString()
-        .startsWith("1 the ")
+        .startsWith("1 [value] the ")
         .contains("cannot be sent as JSON");
     assertThat(directory.resolve("Flow.class")).doesNotExist();
   }
@@ -70,11 +70,14 @@ class PayloadTypesTest {
       })
   void futuresMustBeAwaitedInsideTheEffect(String type) {
     assertThat(
-            diagnostics("public void run() {}\n@SideEffect\n" + type + " pay() { return null; }"))
+            diagnostics(
+                "public void run() {}\n@SideEffect(timeout = \"1s\")\n"
+                    + type
+                    + " pay() { return null; }"))
         .singleElement()
         .asString()
-        .startsWith("3 the result of Flow.pay cannot be sent as JSON: a ")
-        .endsWith(
+        .startsWith("3 [value] the result of Flow.pay cannot be sent as JSON: a ")
+        .contains(
             " is asynchronous and cannot be serialized: wait for its result, and return that");
   }
 
@@ -82,10 +85,10 @@ class PayloadTypesTest {
   void anErrorIsReportedAtTheDeclaringMember() {
     assertThat(
             diagnostics(
-                "public void run() {}\n@SideEffect\nStream<String> lines() { return null; }"))
+                "public void run() {}\n@SideEffect(timeout = \"1s\")\nStream<String> lines() { return null; }"))
         .singleElement()
         .asString()
         .startsWith(
-            "3 the result of Flow.lines cannot be sent as JSON: a Stream is not serializable");
+            "3 [value] the result of Flow.lines cannot be sent as JSON: a Stream is not serializable");
   }
 }

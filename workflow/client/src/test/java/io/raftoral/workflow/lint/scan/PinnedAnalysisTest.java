@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The analysis chooses the scheduler of edition 1 types, and where they handle start messages. The
- * fixture has the choices of release 0.5.0: a difference changes what released programs do.
+ * The analysis chooses where stored edition 1 runs handle their start messages. The fixture has the
+ * choices of release 0.5.0: a difference changes how those runs continue.
  */
 class PinnedAnalysisTest {
   @TempDir private Path directory;
@@ -43,11 +43,10 @@ class PinnedAnalysisTest {
                 : CodeAnalysis.of(index, PlainCode.in(index, model), application);
         var start = analysis.initialization();
         decisions.append(
-            "%s %s: threads=%s; replay=%s; end=%s, name=%s, handlesMessages=%s, earlyRead=%s\n"
+            "%s %s: replay=%s; end=%s, name=%s, handlesMessages=%s, earlyRead=%s\n"
                 .formatted(
                     file,
                     program.name(),
-                    analysis.threadsReason(),
                     analysis.queryNeedsReplay("q"),
                     start.end(),
                     start.name(),

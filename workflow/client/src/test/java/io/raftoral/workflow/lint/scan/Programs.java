@@ -2,18 +2,28 @@ package io.raftoral.workflow.lint.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
+import io.raftoral.workflow.lint.LintPolicy;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Proxy;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.Diagnostic;
 import javax.tools.DiagnosticCollector;
@@ -42,26 +52,39 @@ final class Programs {
   /** The number of generated lines before a program's body. */
   static final int HEAD_LINES = (int) HEAD.lines().count();
 
+  private static final Pattern SUPPRESSION =
+      Pattern.compile("@AllowNondeterminism\\(reason = \"…\", rules = .*?\\)");
+
   private Programs() {}
 
   /** A test program, and the lint rules that it is expected to violate. */
-  record Program(String name, String rules, String body, int edition) {
+  record Program(String name, String rules, String body, String annotation) {
     Program(String name, String rules, String body) {
-      this(name, rules, body, 1);
+      this(name, rules, body, "");
     }
 
-    Program inEdition(int other) {
-      return new Program(name, rules, body.replace("EDITION", "" + other), other);
+    /** Returns a copy whose class has the suppression that an error message recommends. */
+    Program suppressedAsAdvised(String message) {
+      Matcher advice = SUPPRESSION.matcher(message);
+      assertThat(advice.find()).as(message).isTrue();
+      return new Program(name, rules, body, advice.group() + " ");
     }
 
     String source() {
       // A program that uses the plain API must not be annotated as a workflow class.
-      String head =
-          body.contains("WorkflowType.of(") ? HEAD.replace("@DistributedWorkflow ", "") : HEAD;
-      return head.replace("NAME", name)
-              .replace("@DistributedWorkflow ", "@DistributedWorkflow(edition = " + edition + ") ")
+      String head = isPlain() ? HEAD.replace("@DistributedWorkflow ", "") : HEAD;
+      return head.replace("public class NAME", annotation + "public class " + name)
           + body.replaceAll("\\bW\\(", name + "(")
           + "\n}\n";
+    }
+
+    boolean isPlain() {
+      return body.contains("WorkflowType.of(");
+    }
+
+    @Override
+    public String toString() {
+      return name;
     }
   }
 
@@ -85,6 +108,52 @@ final class Programs {
           new Program(name.isEmpty() ? "P" + i : name, rule, parts[i].substring(end + 1).strip()));
     }
     return programs;
+  }
+
+  /** Reads a file whose first paragraph lists, after one line, members that every program gets. */
+  static List<Program> readWithMembers(String file) throws IOException {
+    String members = text(file).replaceFirst(".*", "").replaceFirst("(?s)\n(\n|---).*", "");
+    // A line after a blank one is a heading.
+    return read(file).stream()
+        .map(each -> new Program(each.name(), "", each.body().replaceAll("\n\n.*", "") + members))
+        .toList();
+  }
+
+  static URLClassLoader loader(Path classes) throws IOException {
+    return new URLClassLoader(new URL[] {classes.toUri().toURL()}, Programs.class.getClassLoader());
+  }
+
+  /**
+   * Registers a program's plain {@code TYPE}, its nested class {@code Derived}, or its own class.
+   */
+  static void register(ClassLoader classes, Program program) throws ReflectiveOperationException {
+    Class<?> type =
+        classes.loadClass(program.name() + (program.body().contains("Derived") ? "$Derived" : ""));
+    if (program.isPlain()) {
+      Field field = type.getDeclaredField("TYPE");
+      field.setAccessible(true);
+      new Calls().checkValues((WorkflowType<?, ?>) field.get(null), LintPolicy.DEFAULT);
+      return;
+    }
+    List<Object> dependencies = new ArrayList<>();
+    for (Class<?> each : type.getDeclaredConstructors()[0].getParameterTypes()) {
+      dependencies.add(
+          create(
+              program.body().contains("class Service")
+                  ? classes.loadClass(program.name() + "$Service")
+                  : each));
+    }
+    var _ = WorkflowType.of(type, dependencies.toArray());
+  }
+
+  private static Object create(Class<?> type) throws ReflectiveOperationException {
+    if (type.isInterface()) {
+      return Proxy.newProxyInstance(
+          type.getClassLoader(), new Class<?>[] {type}, (_, _, _) -> null);
+    }
+    Constructor<?> constructor = type.getDeclaredConstructor();
+    constructor.setAccessible(true);
+    return constructor.newInstance();
   }
 
   /** Compiles the programs, and returns the diagnostics of javac and its processors. */
@@ -157,8 +226,7 @@ final class Programs {
                     index,
                     code,
                     other -> ClassSource.of(directory).bytes(other) != null,
-                    KnownCalls.SHIPPED,
-                    1));
+                    KnownCalls.SHIPPED));
           }
         }
       }

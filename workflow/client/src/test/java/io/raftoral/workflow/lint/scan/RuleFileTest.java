@@ -14,9 +14,7 @@ import org.junit.jupiter.api.Test;
  */
 class RuleFileTest {
   private static @Nullable Rule rule(String file, String owner, String name, String descriptor) {
-    KnownCalls.Broken broken =
-        KnownCalls.SHIPPED.with(file, "lint.rules").broken(owner, name, descriptor);
-    return broken == null ? null : broken.rule();
+    return KnownCalls.SHIPPED.with(file, "lint.rules").broken(owner, name, descriptor);
   }
 
   @Test
@@ -37,6 +35,16 @@ class RuleFileTest {
     assertThat(rule(file, "com/acme/legacy/Dice", "roll", "()I")).isEqualTo(Rule.RANDOM);
     assertThat(rule(file, "com/acme/legacy/Dice", "sides", "()I")).isNull();
     assertThat(rule(file, "com/acme/rates/RateCache", "get", "()I")).isEqualTo(Rule.STATIC_STATE);
+  }
+
+  @Test
+  void aLineMayHaveAlternativesAndWildcards() {
+    String file = "clock com.acme.{|Old}Ticks#{now()|read*(*Zone)}";
+    assertThat(rule(file, "com/acme/Ticks", "now", "()J")).isEqualTo(Rule.CLOCK);
+    assertThat(rule(file, "com/acme/OldTicks", "readMs", "(ILcom/acme/Zone;)J"))
+        .isEqualTo(Rule.CLOCK);
+    assertThat(rule(file, "com/acme/Ticks", "readMs", "(I)J")).isNull();
+    assertThat(rule(file, "com/acme/Ticks", "reread", "(Lcom/acme/Zone;)J")).isNull();
   }
 
   @Test

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import javax.tools.Diagnostic;
 import javax.tools.JavaFileObject;
 import org.assertj.core.api.SoftAssertions;
@@ -55,21 +54,18 @@ class StateLintTest {
   }
 
   @Test
-  void findingsAreErrorsOnlyOnRequest() throws IOException {
+  void sharedStateFindingsAreErrorsOnlyOnRequest() throws IOException {
     List<Program> mutation = Programs.read("state.txt").subList(0, 1);
-    assertThat(compile(mutation, "lock=error"))
-        .extracting(Diagnostic::getKind)
-        .containsExactly(Diagnostic.Kind.WARNING);
     assertThat(compile(mutation, "replicated=error"))
         .extracting(Diagnostic::getKind)
+        .containsExactly(Diagnostic.Kind.WARNING);
+    assertThat(compile(mutation, "shared-state=error"))
+        .extracting(Diagnostic::getKind)
         .containsExactly(Diagnostic.Kind.ERROR);
-    assertThat(compile(mutation, "replicated=off")).isEmpty();
+    assertThat(compile(mutation, "shared-state=off")).isEmpty();
   }
 
-  /**
-   * Returns "threads" if the program needs the thread-based scheduler, and "replay" if its query
-   * {@code q} needs a replay.
-   */
+  /** Returns "replay" if the program's query {@code q} needs a replay. */
   private List<String> decisions(String name) {
     ClassSource compiled = ClassSource.of(directory);
     ClassIndex index = new ClassIndex(compiled.or(ClassSource.of(getClass().getClassLoader())));
@@ -79,11 +75,7 @@ class StateLintTest {
         ShapeReader.isWorkflow(model)
             ? CodeAnalysis.of(index, model, application)
             : CodeAnalysis.of(index, PlainCode.in(index, model), application);
-    return Stream.of(
-            analysis.threadsReason() == null ? "" : "threads",
-            analysis.queryNeedsReplay("q") ? "replay" : "")
-        .filter(each -> !each.isEmpty())
-        .toList();
+    return analysis.queryNeedsReplay("q") ? List.of("replay") : List.of();
   }
 
   private List<Diagnostic<? extends JavaFileObject>> compile(

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated
-class EditionRegistrationTest {
+class RegistrationTest {
   private static final LintPolicy STRICT = LintPolicy.parse("error");
 
   /** Has the accessors that Lombok generates. */
@@ -36,8 +36,8 @@ class EditionRegistrationTest {
     public void run() {}
   }
 
-  @DistributedWorkflow(edition = 2)
-  static class WithPackagePrivateEntry {
+  @DistributedWorkflow
+  static class WithOneAccessor {
     private boolean paid;
 
     public boolean isPaid() {
@@ -49,7 +49,22 @@ class EditionRegistrationTest {
     }
   }
 
-  @DistributedWorkflow(edition = 2)
+  @DistributedWorkflow
+  static class WithPackagePrivateEntry {
+    private boolean paid;
+
+    public boolean isPaid() {
+      return paid;
+    }
+
+    public void setPaid(boolean paid) {
+      this.paid = paid;
+    }
+
+    void run() {}
+  }
+
+  @DistributedWorkflow
   static class CallsAService {
     private final Runnable service;
 
@@ -70,12 +85,12 @@ class EditionRegistrationTest {
     }
   }
 
+  /** Releases up to 0.10.0 chose either method, depending on the edition. */
   @Test
-  void anUndeclaredEditionIsLoggedOnce() {
-    var type = WorkflowType.of(WithAccessors.class);
-    assertThat(logOf(type.withOldRules(OldRules.EDITION_1), type.withOldRules(OldRules.EDITION_2)))
-        .isEmpty();
-    assertThat(logOf(type, type)).containsOnlyOnce("@DistributedWorkflow(edition = 3)");
+  void aLonePublicAccessorAndANonPublicMethodAreAmbiguous() {
+    assertThatThrownBy(() -> WorkflowType.of(WithOneAccessor.class))
+        .hasMessageContaining("2 candidate entry methods, isPaid(), run(): keep one public");
+    assertThat(LoadedShape.of(WithOneAccessor.class).entry()).isNull();
   }
 
   @Test
@@ -85,24 +100,35 @@ class EditionRegistrationTest {
   }
 
   @Test
-  void theStrictestPolicyAcceptsComputeInABranch() {
-    assertThat(Registration.of(LintWarningsTest.Lengths.class, true, STRICT).name())
-        .isEqualTo("Lengths");
-  }
-
-  @Test
-  void editionTwoRejectsWhatJavacRejectsUnlessThePolicyAllowsIt() {
+  void thePolicyCanLowerAnErrorToAWarning() {
     Runnable service = () -> {};
     assertThatThrownBy(() -> WorkflowType.of(CallsAService.class, service))
         .hasMessageContaining("on a constructor argument");
     assertThat(
             Registration.of(CallsAService.class, true, LintPolicy.parse("io=warning"), service)
-                .edition())
-        .isEqualTo(2);
-    var plain = WorkflowType.of("clock", 1, String.class, Long.class, (_, _) -> System.nanoTime());
-    PlainValues.check(plain.withOldRules(OldRules.EDITION_1), LintPolicy.DEFAULT);
-    assertThatThrownBy(
-            () -> PlainValues.check(plain.withOldRules(OldRules.EDITION_2), LintPolicy.DEFAULT))
+                .name())
+        .isEqualTo("CallsAService");
+  }
+
+  static class PlainTypes {
+    static final WorkflowType<String, Long> CLOCK =
+        WorkflowType.of("clock", 1, String.class, Long.class, (_, _) -> System.nanoTime());
+    static final WorkflowType<String, Long> CONSTANT =
+        WorkflowType.of("constant", 1, String.class, Long.class, (_, _) -> 1L);
+
+    /** Its lambda is not an argument of the call, so it cannot be told from the others. */
+    static final List<WorkflowCode<String, Long>> UNIDENTIFIED = List.of((_, _) -> 2L);
+  }
+
+  @Test
+  void aFindingInPlainCodeIsAnErrorOnlyIfItCertainlyBelongsToTheType() {
+    assertThatThrownBy(() -> PlainValues.check(PlainTypes.CLOCK, LintPolicy.DEFAULT))
+        .hasMessageContainingAll("[clock]", "rules = \"clock\"");
+    PlainValues.check(PlainTypes.CONSTANT, LintPolicy.DEFAULT);
+    var unidentified =
+        WorkflowType.of("other", 1, String.class, Long.class, PlainTypes.UNIDENTIFIED.getFirst());
+    PlainValues.check(unidentified, LintPolicy.DEFAULT);
+    assertThatThrownBy(() -> PlainValues.check(unidentified, STRICT))
         .hasMessageContaining("[clock]");
   }
 
