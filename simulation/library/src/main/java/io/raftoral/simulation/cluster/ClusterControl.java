@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.util.Objects;
@@ -129,6 +130,22 @@ public final class ClusterControl {
   /** Restores all links. */
   public void restoreLinks() {
     cluster.network().heal();
+  }
+
+  /**
+   * The leader that accepts announcements, 0 if there is none. In a new cluster, it is not yet
+   * active.
+   */
+  public int leader() {
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      WorkflowEngine engine = engine(id);
+      if (engine != null
+          && (engine.isActive() || engine.views().format() < Format.EXECUTABLE)
+          && id == cluster.checks().newestLeader(SimCluster.GROUP)) {
+        return id;
+      }
+    }
+    return 0;
   }
 
   /** The node whose engine runs workflows actively, 0 if there is none. */

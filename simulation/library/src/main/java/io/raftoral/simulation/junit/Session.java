@@ -225,13 +225,13 @@ final class Session {
     }
     settings.beforeStart.accept(cluster);
     cluster.start();
-    await("a leader", () -> control.active() != 0);
     IntStream.rangeClosed(1, size).forEach(this::announce);
     await(
         "a cluster of this release's format",
         () ->
             IntStream.rangeClosed(1, size)
                 .allMatch(node -> engine(node).views().format() == setup.initialFormat));
+    await("an active leader", () -> control.active() != 0);
     if (setup.everyNode && !runFor(WAIT_TIMEOUT, this::areSlotsDistributed)) {
       throw new AssertionError("the nodes do not share the workflows" + cluster.describeNodes());
     }
@@ -309,16 +309,17 @@ final class Session {
 
   /** Announces a node's workflow types, as in production. Later runs get this release's format. */
   private void announce(int node) {
+    await("a leader", () -> control.leader() != 0);
     Request.Announce request =
         new Request.Announce(
             node, "n" + node, engine(node).views().announcedTypes(), "announcement-" + node);
     while (true) {
-      await("a leader", () -> control.active() != 0);
-      int leader = control.active();
+      await("a leader", () -> control.leader() != 0);
+      int leader = control.leader();
       CompletableFuture<?> response = engine(leader).requests().execute(request);
       await(
           "the announcement of node " + node,
-          () -> response.isDone() || control.active() != leader);
+          () -> response.isDone() || control.leader() != leader);
       if (response.isDone() && !VirtualCluster.refused(response)) {
         return;
       }
