@@ -343,26 +343,6 @@
         <defaultGoal>package</defaultGoal>
       </build>
     </profile>
-    <profile>
-      <!-- For .ci/previous-release, which fills this directory with the previous release's compiled tests. -->
-      <id>previous-release</id>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-surefire-plugin</artifactId>
-              <configuration>
-                <testClassesDirectory>${project.build.directory}/previous-release/test-classes</testClassesDirectory>
-                <reportsDirectory>${project.build.directory}/previous-release/reports</reportsDirectory>
-                <additionalClasspathElements>${project.build.testOutputDirectory}</additionalClasspathElements>
-                <excludesFile>${maven.multiModuleProjectDirectory}/.ci/repository-tests</excludesFile>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
-    </profile>
   </profiles>
 
   <properties>
@@ -386,7 +366,6 @@
     <version.hikaricp>7.1.0</version.hikaricp>
     <!-- Stays on 3.1, which accepts the jackson-annotations that other libraries select (decision 0075). -->
     <version.jackson>3.1.10</version.jackson>
-    <version.japicmp>1.1.0</version.japicmp>
     <version.jctools>4.0.7</version.jctools>
     <version.jetbrains-annotations>26.1.0</version.jetbrains-annotations>
     <version.jmh>1.37</version.jmh>
@@ -494,7 +473,6 @@
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${version.jmh}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${version.assertj}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${version.awaitility}</version></dependency>
-      <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>${version.japicmp}</version><exclusions><exclusion><groupId>org.glassfish.jaxb</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${version.archunit}</version></dependency>
       <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${version.error-prone}</version></dependency>
       <!-- Its Byte Buddy is too old for Java 25, and would replace AssertJ's. -->

@@ -42,7 +42,6 @@
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -130,7 +129,7 @@
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <!-- The default deadline of tests. -->
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
-        <!-- The database of the programs that were compiled against releases. -->
+        <!-- The database of the compatibility tests' program. -->
         <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
         <!-- Included so that the module dependency test covers it. -->
         <dependency>

@@ -20,8 +20,6 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <!-- Whether the shop is also restarted under load, as in .ci/nightly. -->
     <rolling>false</rolling>
-    <!-- .ci/previous-release builds the projects of that release instead. -->
-    <services.directory>${project.basedir}</services.directory>
   </properties>
 
   <!-- The example projects' dependencies, which are installed into a separate local repository. -->
@@ -44,7 +42,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-invoker-plugin</artifactId>
         <configuration>
-          <projectsDirectory>${services.directory}</projectsDirectory>
+          <projectsDirectory>${project.basedir}</projectsDirectory>
           <cloneProjectsTo>${project.build.directory}/projects</cloneProjectsTo>
           <pomIncludes><pomInclude>*/pom.xml</pomInclude><pomInclude>checks/*/pom.xml</pomInclude></pomIncludes>
           <!-- A separate repository, so that previously installed artifacts cannot replace this build's. -->

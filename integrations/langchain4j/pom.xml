@@ -42,13 +42,4 @@
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-agentic</artifactId><version>1.19.0-beta29</version><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
   </dependencies>
-  <profiles>
-    <profile>
-      <!-- The tests of 0.9.0 use the AWS SDK's Apache HttpClient 4 module, which langchain4j-bedrock no longer brings. -->
-      <id>previous-release</id>
-      <dependencies>
-        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId><version>2.57.12</version><scope>test</scope></dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

@@ -65,13 +65,4 @@
       </plugin>
     </plugins>
   </build>
-  <profiles>
-    <profile>
-      <!-- The tests of 0.9.0 count requests. Newer SDKs bring Apache HttpClient 5, which Spring would select and which repeats a 503. -->
-      <id>previous-release</id>
-      <properties>
-        <version.bedrock>2.41.34</version.bedrock>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -2,13 +2,18 @@ package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.cli.RaftoralCli;
+import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.NodeBuilder;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +23,8 @@ import org.junit.jupiter.api.Test;
  */
 class ConfigurationReferenceTest {
   private static final Path DOCS = Path.of(System.getProperty("raftoral.root"), "docs");
+
+  private static final int UNWRAPPED_COLUMNS = 100_000;
 
   @Test
   void everyBuilderOptionHasARow() throws IOException {
@@ -33,13 +40,13 @@ class ConfigurationReferenceTest {
 
   @Test
   void everyNamedFlagExists() throws IOException {
-    String usage =
-        CommandSynopses.all().stream()
-            .filter(line -> line.startsWith("raftoral node "))
-            .findFirst()
-            .orElseThrow();
+    StringWriter usage = new StringWriter();
+    PrintWriter out = new PrintWriter(usage);
+    new RaftoralCli(new Screen(out, out, false, false, UNWRAPPED_COLUMNS), Map.of())
+        .run("node", "--help");
 
-    assertThat(usage).contains(column(2, "`(--[\\w-]+)`"));
+    assertThat(usage.toString().lines().findFirst().orElseThrow())
+        .contains(column(2, "`(--[\\w-]+)`"));
   }
 
   /** The first group of every match of {@code regex} in a column of the table. */

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDateTime;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.Deflater;
@@ -14,6 +15,9 @@ import java.util.zip.ZipOutputStream;
 
 /** Packs and unpacks directories as ZIP files. */
 final class Zip {
+  /** Makes an archive depend only on the content of its files. */
+  private static final LocalDateTime FIXED_TIME = LocalDateTime.of(1980, 1, 1, 0, 0);
+
   private Zip() {}
 
   /** Archives a directory tree, except RocksDB's diagnostic logs. */
@@ -30,7 +34,7 @@ final class Zip {
               .toList();
       for (Path each : files) {
         ZipEntry entry = new ZipEntry(directory.relativize(each).toString().replace('\\', '/'));
-        entry.setTimeLocal(ApiStubs.FIXED_TIME);
+        entry.setTimeLocal(FIXED_TIME);
         out.putNextEntry(entry);
         Files.copy(each, out);
         out.closeEntry();
