@@ -16,8 +16,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A state machine that counts commands, and a process that runs it with only the API of release
- * 0.4.0. A command's first byte is the size of its result in MiB.
+ * A state machine that counts commands, and a process that runs it with only the previous release's
+ * API. A command's first byte is the size of its result in MiB.
  */
 class CountingServer implements RaftStateMachine {
   private long count;

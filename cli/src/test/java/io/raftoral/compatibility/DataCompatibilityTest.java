@@ -2,36 +2,43 @@ package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import shop.Fixture;
+import shop.Origin;
+import shop.Shop;
 
 /**
- * Checks that the current code opens each earlier release's data directories and backup, and
- * finishes their open runs with the same results. The workflows come from that release's {@link
- * FixtureProgram}, and {@link Fixtures} generates the data.
+ * Checks that the current code opens each release's data directories and backup, and that one
+ * program on the current API, {@link Shop}, finishes their open runs with the recorded results.
+ * {@link Fixtures} records the data.
  */
 class DataCompatibilityTest {
   @TempDir private Path root;
 
-  static Iterable<Release> releases() {
+  static List<Release> releases() {
     return Release.all();
-  }
-
-  static List<Release> previousRelease() {
-    return List.of(Release.previous());
   }
 
   static List<Release> olderReleases() {
     return Release.all().stream().filter(each -> !each.equals(Release.previous())).toList();
+  }
+
+  static List<Release> releasesWithoutRetryDecisions() {
+    return Release.all().stream().filter(each -> !each.isAtLeast("0.4.0")).toList();
   }
 
   static Stream<Arguments> directories() {
@@ -40,39 +47,50 @@ class DataCompatibilityTest {
             release -> release.directories().stream().map(data -> Arguments.of(release, data)));
   }
 
-  /** Returns an empty data directory, with the release's payload store next to it if it has one. */
-  private Path prepareDataDirectory(Release release) throws IOException {
-    Path payloads = release.fixture("payloads.zip");
-    if (Files.exists(payloads)) {
-      Zip.extract(payloads, root.resolve("payloads"));
-    }
-    return Files.createDirectory(root.resolve("data"));
-  }
-
   @ParameterizedTest
   @MethodSource("directories")
   void anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(Release release, String data)
       throws IOException {
-    Path directory = prepareDataDirectory(release);
-    Zip.extract(release.fixture(data), directory);
+    extractPayloads(release);
+    Zip.extract(release.fixture(data), root.resolve("data"));
 
-    try (FixtureProgram program = new FixtureProgram(release);
-        RaftoralNode node = program.node(directory).start()) {
-      assertThat(program.visibleState(node.client()))
+    try (RaftoralNode node = builder().start()) {
+      assertThat(Shop.picture(node.client(), new Origin(release.name())))
           .containsAll(Files.readAllLines(release.fixture("picture.txt")));
-      assertThat(program.ends(node.client())).isEqualTo(RunOutcomes.fixture(release));
+      assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
     }
   }
 
+  /**
+   * The default retry, which the declaration enables for stored runs, must not apply to their
+   * recorded failures.
+   */
   @ParameterizedTest
-  @MethodSource("previousRelease")
-  void anOldBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release release) throws IOException {
-    Path directory = prepareDataDirectory(release);
-    try (FixtureProgram program = new FixtureProgram(release)) {
-      program.node(directory).restore(release.fixture("state.backup"));
-      try (RaftoralNode node = program.node(directory).start()) {
-        assertThat(program.ends(node.client())).isEqualTo(RunOutcomes.fixture(release));
-      }
+  @MethodSource("releasesWithoutRetryDecisions")
+  void storedFailuresWithoutARetryDecisionReplayIfTheTypesDeclareEdition3(Release release)
+      throws IOException {
+    Zip.extract(release.fixture("data.zip"), root.resolve("data"));
+
+    try (RaftoralNode node = builder(type -> type.withEdition(3)).start()) {
+      assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
+    }
+  }
+
+  @Test
+  void thePreviousReleasesBackupIsRestoredAndItsRunsFinishWithTheSameResults() throws IOException {
+    anOlderBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release.previous());
+  }
+
+  @ParameterizedTest
+  @MethodSource("olderReleases")
+  @Tag("long")
+  void anOlderBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release release)
+      throws IOException {
+    extractPayloads(release);
+    builder().restore(release.fixture("state.backup"));
+
+    try (RaftoralNode node = builder().start()) {
+      assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
     }
   }
 
@@ -80,41 +98,45 @@ class DataCompatibilityTest {
   @MethodSource("releases")
   @Tag("long")
   void anOldBackupIsHeldAndThenFinishesWithTheSameResults(Release release) throws IOException {
-    Path directory = prepareDataDirectory(release);
-    try (FixtureProgram program = new FixtureProgram(release)) {
-      program.node(directory).restoreAndHold(release.fixture("state.backup"));
-      try (RaftoralNode node = program.node(directory).start()) {
-        assertThat(node.client().recovery().status().allHeld()).isTrue();
-        node.client().recovery().resumeExcept(List.of());
-        assertThat(program.ends(node.client())).isEqualTo(RunOutcomes.fixture(release));
-      }
+    extractPayloads(release);
+    builder().restoreAndHold(release.fixture("state.backup"));
+
+    try (RaftoralNode node = builder().start()) {
+      assertThat(node.client().recovery().status().allHeld()).isTrue();
+      node.client().recovery().resumeExcept(List.of());
+      assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("olderReleases")
+  /** The next release's fixtures are recorded with this program. */
+  @Test
   @Tag("long")
-  void backupsOfOlderReleasesAreRestored(Release release) throws IOException {
-    anOldBackupIsRestoredAndItsRunsFinishWithTheSameResults(release);
-  }
+  void theProgramAlsoFinishesNewRuns() throws Exception {
+    try (RaftoralNode node = builder().start()) {
+      Shop.open(node.client(), "new ", 0);
 
-  @ParameterizedTest
-  @MethodSource("olderReleases")
-  @Tag("long")
-  void programsOfOlderReleasesRunWithoutRecompiling(Release release) throws IOException {
-    anOldProgramRunsWithoutRecompiling(release);
-  }
-
-  @ParameterizedTest
-  @MethodSource("previousRelease")
-  void anOldProgramRunsWithoutRecompiling(Release release) throws IOException {
-    Path directory = root.resolve("data");
-    try (FixtureProgram program = new FixtureProgram(release);
-        RaftoralNode node = program.node(directory).start()) {
-      program.open(node.client(), "today ", 0);
-
-      assertThat(RunOutcomes.statuses(program.finish(node.client(), "today ")))
-          .isEqualTo(RunOutcomes.statuses(release, "today "));
+      assertThat(RunOutcomes.statuses(Shop.finish(node.client(), "new ", Origin.CURRENT)))
+          .isEqualTo(RunOutcomes.statusesOfNewRuns("new "));
     }
+  }
+
+  /** Puts the release's payload store, if it has one, next to the data directory. */
+  private void extractPayloads(Release release) throws IOException {
+    Path payloads = release.fixture("payloads.zip");
+    if (Files.exists(payloads)) {
+      Zip.extract(payloads, root.resolve("payloads"));
+    }
+  }
+
+  private NodeBuilder builder() {
+    return builder(UnaryOperator.identity());
+  }
+
+  private NodeBuilder builder(UnaryOperator<WorkflowType<?, ?>> declaration) {
+    return Shop.node("n1", "127.0.0.1:0", "n1=127.0.0.1:0", root.resolve("data"), declaration);
+  }
+
+  private static List<String> ends(Release release, RaftoralNode node) {
+    return Fixture.ends(node.client(), new Origin(release.name()));
   }
 }

@@ -14,7 +14,6 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,11 +22,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import shop.Shop;
 
 /**
- * Three processes that run a release's {@link FixtureProgram}, each on that release or the current
- * code.
+ * Three processes that each run either the previous release with its program, or the current code
+ * with {@link Shop}.
  */
 final class MixedCluster extends ClusterProcesses {
 
@@ -38,26 +39,20 @@ final class MixedCluster extends ClusterProcesses {
     Awaitility.setDefaultPollDelay(Duration.ZERO);
   }
 
-  private final Release release;
-
+  private final String oldClassPath = Jvm.classPath(Release.previous());
+  private final Path oldProgram;
+  private final Owners owners;
   private final RaftoralClient client;
 
-  /** Starts all nodes with the release's jars. */
-  MixedCluster(Release release, Path directory) throws IOException, InterruptedException {
-    this(release, directory, Owners.LEADER);
-  }
-
-  MixedCluster(Release release, Path directory, Owners owners)
+  /** Starts all nodes on the previous release, whose compiled program is {@code oldProgram}. */
+  MixedCluster(Path oldProgram, Path directory, Owners owners)
       throws IOException, InterruptedException {
     super(directory);
-    this.release = release;
+    this.oldProgram = oldProgram;
+    this.owners = owners;
     client = RaftoralClient.connect(addresses(), TIMEOUT);
-    String old = Jvm.classPath(release) + File.pathSeparator + Jvm.testClasses();
     for (String name : NAMES) {
-      start(
-          name,
-          old,
-          owners == Owners.LEADER ? FixtureProgram.MAIN : ShopWithOwners.class.getName());
+      startOld(name);
     }
     awaitReady(NAMES);
     // A node that misses the bootstrap cannot vote at first, so no other node may stop yet.
@@ -79,29 +74,17 @@ final class MixedCluster extends ClusterProcesses {
     return results;
   }
 
-  /** Starts a node on the release's jars, without waiting until it is ready. */
+  /** Starts a node on the previous release, without waiting until it is ready. */
   ChildProcess startOld(String name) throws IOException {
-    return start(name, Jvm.classPath(release), FixtureProgram.MAIN);
+    return start(name, oldClassPath, oldProgram, owners);
   }
 
   void startCurrent(String name) throws IOException, InterruptedException {
-    start(name, ChildJvm.CLASS_PATH, FixtureProgram.MAIN).awaitReady();
+    startCurrent(name, owners);
   }
 
-  /** Starts a node on the current code with {@code Owners.EVERY_NODE}. */
-  void startWithEveryNodeOwnership(String name) throws IOException, InterruptedException {
-    start(name, ChildJvm.CLASS_PATH, ShopWithOwners.class.getName()).awaitReady();
-  }
-
-  void awaitOutput(String name, String text) {
-    Awaitility.await(text).atMost(TIMEOUT).until(() -> process(name).output().contains(text));
-  }
-
-  NodeStatus status(String name) {
-    return client.clusterStatus().nodes().stream()
-        .filter(node -> node.node().equals(name))
-        .findFirst()
-        .orElseThrow();
+  void startCurrent(String name, Owners changed) throws IOException, InterruptedException {
+    start(name, ChildJvm.CLASS_PATH, Jvm.testClasses(), changed).awaitReady();
   }
 
   Path data(String name) {
@@ -150,18 +133,15 @@ final class MixedCluster extends ClusterProcesses {
         .hasSize(1);
   }
 
-  /** Runs the release's client against every feature, and returns each run's outcome. */
-  Map<String, String> runOldClient(String prefix) throws IOException, InterruptedException {
-    List<String> arguments = new ArrayList<>(List.of(prefix));
-    arguments.addAll(addresses());
+  /**
+   * Runs the release's client against every feature of these nodes, and returns each run's outcome.
+   */
+  Map<String, String> runOldClient(String prefix, List<String> names)
+      throws IOException, InterruptedException {
+    String[] arguments =
+        Stream.concat(Stream.of(prefix), names.stream().map(this::address)).toArray(String[]::new);
     String output =
-        Jvm.run(
-            directory(),
-            Jvm.command(
-                Jvm.classPath(release),
-                FixtureProgram.jar(release),
-                "shop.Customer",
-                arguments.toArray(String[]::new)));
+        Jvm.run(directory(), Jvm.command(oldClassPath, oldProgram, "shop.Customer", arguments));
     String mark = "end of ";
     return output
         .lines()
@@ -180,9 +160,10 @@ final class MixedCluster extends ClusterProcesses {
     }
   }
 
-  private ChildProcess start(String name, String classPath, String main) throws IOException {
-    String[] arguments = {name, address(name), peers(), data(name).toString()};
-    return launch(name, Jvm.command(classPath, FixtureProgram.jar(release), main, arguments));
+  private ChildProcess start(String name, String classPath, Path program, Owners policy)
+      throws IOException {
+    String[] arguments = {name, address(name), peers(), data(name).toString(), policy.toString()};
+    return launch(name, Jvm.command(classPath, program, Shop.class.getName(), arguments));
   }
 
   @Override

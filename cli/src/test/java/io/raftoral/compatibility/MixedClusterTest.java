@@ -1,15 +1,16 @@
 package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.rocksdb.Inspector;
 import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.wire.Format;
+import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,16 +18,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import shop.Origin;
+import shop.Shop;
 
 /**
- * Tests rolling upgrades with open runs, in a cluster of processes that mixes a release with the
- * current code.
+ * Tests rolling upgrades with open runs, in a cluster of processes that mixes the previous release
+ * with the current code.
  *
  * <p>Each wait for a node has its own deadline. The overall timeout must allow for their sum: the
- * longest test starts 15 JVMs, most of them one after another, which takes over ten minutes on half
- * a core.
+ * longest test starts ten JVMs, most of them one after another, which takes over ten minutes on
+ * half a core.
  */
 @Tag("long")
 @Timeout(1800)
@@ -36,48 +37,44 @@ class MixedClusterTest {
   /** The duration of timers and retry backoffs, chosen so that they expire during the upgrade. */
   private static final int PAUSE_SECONDS = 5;
 
-  private static final Release FIRST_RELEASE = new Release("0.1.0");
+  private static final Release RELEASE = Release.previous();
+
+  /** The newest format that the release reads. */
+  private static final int RELEASE_FORMAT = Format.TENTH;
 
   /**
    * How many runs must finish under each ownership policy. Their IDs spread them over the nodes.
    */
   private static final int RUNS_PER_POLICY = 10;
 
+  private static Path oldProgram;
+
   @TempDir private Path directory;
 
-  static List<Release> releases() {
-    return Release.withJars();
+  @BeforeAll
+  static void compileTheOldProgram(@TempDir Path classes) throws IOException {
+    oldProgram = RELEASE.compileProgram(classes);
   }
 
-  /** Returns the releases whose leaders let a node rejoin after it lost its data. */
-  static List<Release> releasesThatSupportRejoining() {
-    return releases().stream().filter(release -> !release.equals(FIRST_RELEASE)).toList();
-  }
-
-  static List<Release> firstRelease() {
-    return releases().stream().filter(FIRST_RELEASE::equals).toList();
-  }
-
-  /**
-   * Covers an old leader with a new follower, and the reverse. After an upgrade from the previous
-   * release, it also enables and disables {@code EVERY_NODE} ownership while runs are open.
-   */
-  @ParameterizedTest
-  @MethodSource("releases")
-  void nodesAreUpgradedOneByOneWithOpenRunsAndUnderLoad(Release release) throws Exception {
-    try (FixtureProgram program = new FixtureProgram(release);
-        MixedCluster cluster = new MixedCluster(release, directory);
+  /** Covers an old leader with a new follower, and the reverse. */
+  @Test
+  void nodesAreUpgradedOneByOneWithOpenRunsAndUnderLoad() throws Exception {
+    try (MixedCluster cluster = new MixedCluster(oldProgram, directory, Owners.LEADER);
+        OpenPayments payments = new OpenPayments(cluster.client());
         BackgroundWorkload load = new BackgroundWorkload(cluster.client())) {
-      program.open(cluster.client(), "0 ", PAUSE_SECONDS);
+      Shop.open(cluster.client(), "old ", PAUSE_SECONDS);
+      assertThat(payments.start("old ")).containsOnly(1, 2, 3);
       String leader = cluster.leader();
       List<String> followers =
           MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
+      String first = followers.getFirst();
       String last = followers.getLast();
 
-      cluster.process(followers.getFirst()).terminate();
-      cluster.startCurrent(followers.getFirst());
-      rollBackAndUpgradeAgain(cluster, load, followers.getFirst());
-      startMoreRuns(program, cluster, load, "1 ");
+      cluster.process(first).terminate();
+      cluster.startCurrent(first);
+      rollBackAndUpgradeAgain(cluster, load, first);
+      startMoreRuns(cluster, load, "mixed ");
+      payments.start("one upgraded ");
 
       cluster.process(leader).kill();
       cluster.startCurrent(leader);
@@ -86,31 +83,25 @@ class MixedClusterTest {
         assertThat(cluster.leader()).isNotEqualTo(last);
         cluster.startOld(last).awaitReady();
       }
-      startMoreRuns(program, cluster, load, "2 ");
+      payments.start("two upgraded ");
+      assertThat(RunOutcomes.statuses(cluster.runOldClient("client ", List.of(first, leader))))
+          .isEqualTo(RunOutcomes.statuses(RELEASE, "client "));
 
-      if (release.equals(new Release("0.5.0"))) {
-        assertThatThrownBy(() -> cluster.client().changes("load-0", "v", "", Duration.ofMinutes(1)))
-            .hasMessageContaining("newer release");
-      }
       cluster.process(last).terminate();
       cluster.startCurrent(last);
-      startMoreRuns(program, cluster, load, "3 ");
+      startMoreRuns(cluster, load, "new ");
+      assertThat(payments.start("new ")).containsOnly(3);
+      payments.finishAndCheckLedger();
 
-      boolean isPreviousRelease = release.equals(Release.previous());
-      if (isPreviousRelease) {
-        enableEveryNodeOwnership(cluster, load);
-      }
-      assertThatRunsEndAsInTheRelease(release, program, cluster, "0 ", "2 ");
-      if (isPreviousRelease) {
-        restoreLeaderOwnership(cluster, load);
-      }
-      assertThatRunsEndAsInTheRelease(release, program, cluster, "1 ", "3 ");
+      assertThatRunsEndAsInTheRelease(cluster, "old ");
+      assertThatRunsEndAsInTheRelease(cluster, "mixed ");
+      assertThat(RunOutcomes.statuses(Shop.finish(cluster.client(), "new ", Origin.CURRENT)))
+          .isEqualTo(RunOutcomes.statusesOfNewRuns("new "));
       assertThat(load.end()).isEmpty();
-      assertThat(load.done()).isPositive();
       cluster.awaitEqualStates();
-      assertThat(RunOutcomes.statuses(cluster.runOldClient("old ")))
-          .isEqualTo(RunOutcomes.statuses(release, "old "));
-      assertRollbackIsRejectedWithoutDamage(cluster);
+      if (Format.NEWEST > RELEASE_FORMAT) {
+        assertRollbackIsRejectedWithoutDamage(cluster);
+      }
     }
   }
 
@@ -120,26 +111,49 @@ class MixedClusterTest {
    */
   @Test
   void nodesThatEachOwnAShareAreUpgradedOneByOneUnderLoad() throws Exception {
-    Release release = Release.previous();
-    try (FixtureProgram program = new FixtureProgram(release);
-        MixedCluster cluster = new MixedCluster(release, directory, Owners.EVERY_NODE);
+    try (MixedCluster cluster = new MixedCluster(oldProgram, directory, Owners.EVERY_NODE);
+        OpenPayments payments = new OpenPayments(cluster.client());
         BackgroundWorkload load = new BackgroundWorkload(cluster.client())) {
-      program.open(cluster.client(), "0 ", PAUSE_SECONDS);
+      awaitEachNodeOwnsAShare(cluster);
+      Shop.open(cluster.client(), "old ", PAUSE_SECONDS);
       for (String name : MixedCluster.NAMES) {
+        assertThat(payments.start("before " + name + " ")).containsOnly(1, 2, 3);
         if (name.equals("n2")) {
           cluster.process(name).kill();
         } else {
           cluster.process(name).terminate();
         }
-        cluster.startWithEveryNodeOwnership(name);
-        cluster.awaitEachNode(
-            "a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
+        cluster.startCurrent(name);
+        awaitEachNodeOwnsAShare(cluster);
         assertClusterMakesProgress(cluster, load);
       }
 
-      assertThatRunsEndAsInTheRelease(release, program, cluster, "0 ");
+      assertThat(payments.start("new ")).containsOnly(3);
+      payments.finishAndCheckLedger();
+      assertThatRunsEndAsInTheRelease(cluster, "old ");
+      assertThat(load.end()).isEmpty();
+      cluster.awaitEqualStates();
+    }
+  }
+
+  /** The upgrade also enables {@code EVERY_NODE} ownership, which a later restart disables. */
+  @Test
+  void theOwnershipPolicyChangesWhileRunsAreOpen() throws Exception {
+    try (MixedCluster cluster = new MixedCluster(oldProgram, directory, Owners.LEADER);
+        BackgroundWorkload load = new BackgroundWorkload(cluster.client())) {
+      Shop.open(cluster.client(), "old ", PAUSE_SECONDS);
+
+      enableEveryNodeOwnership(cluster, load);
+      restoreLeaderOwnership(cluster, load);
+
+      assertThatRunsEndAsInTheRelease(cluster, "old ");
       assertThat(load.end()).isEmpty();
     }
+  }
+
+  private static void awaitEachNodeOwnsAShare(MixedCluster cluster) {
+    cluster.awaitEachNode(
+        "a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
   }
 
   private static void enableEveryNodeOwnership(MixedCluster cluster, BackgroundWorkload load)
@@ -147,10 +161,9 @@ class MixedClusterTest {
     for (String name : MixedCluster.NAMES) {
       awaitLeaderOwnsAllRuns(cluster);
       cluster.process(name).terminate();
-      cluster.startWithEveryNodeOwnership(name);
+      cluster.startCurrent(name, Owners.EVERY_NODE);
     }
-    cluster.awaitEachNode(
-        "a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
+    awaitEachNodeOwnsAShare(cluster);
     assertClusterMakesProgress(cluster, load);
   }
 
@@ -176,19 +189,16 @@ class MixedClusterTest {
     cluster.assertNothingIsBlocked();
   }
 
-  private static void assertThatRunsEndAsInTheRelease(
-      Release release, FixtureProgram program, MixedCluster cluster, String... prefixes)
-      throws Exception {
-    for (String prefix : prefixes) {
-      assertThat(RunOutcomes.statuses(program.finish(cluster.client(), prefix)))
-          .isEqualTo(RunOutcomes.statuses(release, prefix));
-    }
+  private static void assertThatRunsEndAsInTheRelease(MixedCluster cluster, String prefix)
+      throws IOException {
+    assertThat(RunOutcomes.statuses(Shop.finish(cluster.client(), prefix, Origin.CURRENT)))
+        .isEqualTo(RunOutcomes.statusesOfCurrentProgram(RELEASE, prefix));
   }
 
-  private static void startMoreRuns(
-      FixtureProgram program, MixedCluster cluster, BackgroundWorkload load, String prefix) {
+  private static void startMoreRuns(MixedCluster cluster, BackgroundWorkload load, String prefix)
+      throws InterruptedException {
     load.runPaused(cluster::awaitEqualStates);
-    program.open(cluster.client(), prefix, 0);
+    Shop.open(cluster.client(), prefix, 0);
     assertThat(cluster.queryEachNode(prefix + "account", "double")).containsOnly(24);
     load.runPaused(cluster::awaitEqualStates);
     cluster.assertNothingIsBlocked();
@@ -215,12 +225,10 @@ class MixedClusterTest {
     cluster.awaitEqualStates();
   }
 
-  @ParameterizedTest
-  @MethodSource("releases")
-  void oldAndNewNodesReadEachOthersSnapshots(Release release) throws Exception {
-    try (FixtureProgram program = new FixtureProgram(release);
-        MixedCluster cluster = new MixedCluster(release, directory)) {
-      program.open(cluster.client(), "", 0);
+  @Test
+  void oldAndNewNodesReadEachOthersSnapshots() throws Exception {
+    try (MixedCluster cluster = new MixedCluster(oldProgram, directory, Owners.LEADER)) {
+      Shop.open(cluster.client(), "", 0);
 
       stopUntilSnapshotIsNeeded(cluster, "n3");
       cluster.startCurrent("n3");
@@ -235,12 +243,10 @@ class MixedClusterTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("releasesThatSupportRejoining")
-  void aNodeThatLostItsDataRejoinsUnderALeaderOfTheOldRelease(Release release) throws Exception {
-    try (FixtureProgram program = new FixtureProgram(release);
-        MixedCluster cluster = new MixedCluster(release, directory)) {
-      program.open(cluster.client(), "0 ", 0);
+  @Test
+  void aNodeThatLostItsDataRejoinsUnderALeaderOfTheOldRelease() throws Exception {
+    try (MixedCluster cluster = new MixedCluster(oldProgram, directory, Owners.LEADER)) {
+      Shop.open(cluster.client(), "old ", 0);
       String leader = cluster.leader();
       List<String> others =
           MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
@@ -254,46 +260,7 @@ class MixedClusterTest {
       cluster.process(others.getLast()).kill();
       cluster.client().start("chance", "meanwhile", "\"x\"");
       cluster.startOld(others.getLast()).awaitReady();
-      assertThat(RunOutcomes.statuses(program.finish(cluster.client(), "0 ")))
-          .isEqualTo(RunOutcomes.statuses(release, "0 "));
-    }
-  }
-
-  /**
-   * A 0.1.0 leader assumes that the node still has its log, so the node must wait for an election.
-   */
-  @ParameterizedTest(allowZeroInvocations = true)
-  @MethodSource("firstRelease")
-  void aNodeThatLostItsDataMustWaitUnderALeaderOfTheFirstRelease(Release release) throws Exception {
-    try (FixtureProgram program = new FixtureProgram(release);
-        MixedCluster cluster = new MixedCluster(release, directory)) {
-      program.open(cluster.client(), "0 ", 0);
-      String leader = cluster.leader();
-      List<String> others =
-          MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
-      String wipedNode = others.getFirst();
-      cluster.process(wipedNode).kill();
-      cluster.wipe(wipedNode);
-
-      cluster.startCurrent(wipedNode);
-      cluster.awaitOutput(wipedNode, "does not vote until it has them");
-      cluster.client().start("chance", "meanwhile", "\"x\"");
-      assertThat(cluster.status(wipedNode).role()).isEqualTo("learner");
-      assertThat(cluster.status(wipedNode).appliedIndex()).isZero();
-
-      cluster.process(leader).terminate();
-      cluster.startOld(leader).awaitReady();
-      cluster.awaitEqualStates();
-      cluster.awaitOutput(wipedNode, "has caught up and votes again");
-      cluster.assertNothingIsBlocked();
-
-      cluster.process(others.getLast()).kill();
-      assertThat(cluster.leader())
-          .as("the quorum includes the node that rejoined")
-          .isNotEqualTo(others.getLast());
-      cluster.startOld(others.getLast()).awaitReady();
-      assertThat(RunOutcomes.statuses(program.finish(cluster.client(), "0 ")))
-          .isEqualTo(RunOutcomes.statuses(release, "0 "));
+      assertThatRunsEndAsInTheRelease(cluster, "old ");
     }
   }
 

@@ -2,18 +2,22 @@ package io.raftoral.compatibility;
 
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.lang.module.ModuleDescriptor.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 
 /**
- * Locates the fixtures and jars of a published release. Fixtures are the API listings, sample
- * program and data that {@link Fixtures} generated from it.
+ * Locates the fixtures and jars of a published release. Fixtures are the data that {@link Fixtures}
+ * recorded with it.
  *
  * @param name its version
  */
@@ -45,14 +49,6 @@ record Release(String name) {
     return all().getLast();
   }
 
-  /**
-   * Returns the releases whose jars the tests execute: the previous one, or every one with {@code
-   * -Draftoral.releases.all=true}.
-   */
-  static List<Release> withJars() {
-    return Boolean.getBoolean("raftoral.releases.all") ? all() : List.of(previous());
-  }
-
   /** Returns the sorted file names in a directory. */
   private static Stream<String> names(Path folder) {
     try (Stream<Path> files = Files.list(folder)) {
@@ -74,12 +70,48 @@ record Release(String name) {
         .toList();
   }
 
-  /**
-   * Whether the release's {@link FixtureProgram} uses the standalone Raft server, which release
-   * 0.4.0 introduced.
-   */
+  /** Whether the release has the standalone Raft server, which release 0.4.0 introduced. */
   boolean hasRaftServer() {
-    return Files.isDirectory(fixture("program/ledger"));
+    return isAtLeast("0.4.0");
+  }
+
+  /** Returns the editions that the release can give its runs, newest first. */
+  List<Integer> editions() {
+    if (isAtLeast("0.11.0")) {
+      return List.of(3);
+    }
+    return isAtLeast("0.9.0") ? List.of(3, 2, 1) : isAtLeast("0.6.0") ? List.of(2, 1) : List.of(1);
+  }
+
+  boolean isAtLeast(String version) {
+    return Version.parse(name).compareTo(Version.parse(version)) >= 0;
+  }
+
+  /**
+   * Compiles the release's version of the package {@code shop} against its jars. Only the {@link
+   * #previous} release has that source.
+   *
+   * @return the directory of the classes
+   */
+  Path compileProgram(Path directory) throws IOException {
+    Path classes = Files.createDirectories(directory.resolve("program-" + name));
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "-parameters", "-proc:none", "-d", classes.toString(), "-cp", Jvm.classPath(this)));
+    try (Stream<Path> files = Files.walk(fixture("program"))) {
+      files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(arguments::add);
+    }
+    StringWriter errors = new StringWriter();
+    PrintWriter out = new PrintWriter(errors);
+    if (ToolProvider.findFirst("javac")
+            .orElseThrow()
+            .run(out, out, arguments.toArray(String[]::new))
+        != 0) {
+      throw new IllegalStateException(
+          "the program of release " + name + " does not compile: " + errors);
+    }
+    return classes;
   }
 
   /** The archive of a standalone Raft server's data directory. */

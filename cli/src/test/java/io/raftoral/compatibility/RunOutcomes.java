@@ -9,9 +9,9 @@ import java.util.TreeMap;
 /**
  * Reads the run outcomes that the compatibility tests expect.
  *
- * <p>{@link Fixtures} runs a sample application, the {@link FixtureProgram}, on an old release and
- * archives its data while runs are still open. It then finishes those runs on the same release, and
- * stores their outcomes in {@code ends.txt}. The current code must produce the same outcomes.
+ * <p>{@link Fixtures} runs the sample application {@code shop} on an old release and archives its
+ * data while runs are still open. It then finishes those runs on the same release, and stores their
+ * outcomes in {@code ends.txt}. The current code must produce the same outcomes.
  */
 final class RunOutcomes {
   /**
@@ -36,6 +36,25 @@ final class RunOutcomes {
         statuses.put(prefix + outcome[0].substring(FIXTURE_PREFIX.length()), status(outcome[1]));
       }
     }
+    return statuses;
+  }
+
+  /** Returns the expected statuses of the runs that the current program starts on the release. */
+  static Map<String, String> statusesOfCurrentProgram(Release release, String prefix)
+      throws IOException {
+    Map<String, String> statuses = statuses(release, prefix);
+    // Only an edition 1 run of this type can finish, so the program starts none.
+    statuses.keySet().removeIf(id -> id.startsWith(prefix + "deferred"));
+    return statuses;
+  }
+
+  /**
+   * Returns the expected statuses of the runs that the current program starts on the current code.
+   */
+  static Map<String, String> statusesOfNewRuns(String prefix) throws IOException {
+    Map<String, String> statuses = statusesOfCurrentProgram(Release.previous(), prefix);
+    // In the release, its parent has edition 2, and terminates it.
+    statuses.put(prefix + "leaving-orphan", "CANCELLED");
     return statuses;
   }
 

@@ -8,6 +8,7 @@ import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import ledger.Ledger;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -29,17 +30,15 @@ class ServerDataTest {
       Release release, LogStorageType store, @TempDir Path directory) throws IOException {
     Zip.extract(release.serverDirectory(store), directory);
 
-    try (FixtureProgram program = new FixtureProgram(release)) {
-      // The second start reads what this release has added to the directory.
-      for (int start = 0; start < 2; start++) {
-        try (RaftServer server = program.startServer(directory, store)) {
-          assertThat(submit(server, "first")).isEqualTo("6");
-          assertThat(submit(server, "last")).isEqualTo("21");
-          assertThat(submit(server, "new")).isEqualTo("25");
-          assertThat(server.read(new byte[0]).join())
-              .asString(UTF_8)
-              .isEqualTo("first,anonymous,last,new,");
-        }
+    // The second start reads what this release has added to the directory.
+    for (int start = 0; start < 2; start++) {
+      try (RaftServer server = Ledger.start(directory, store.name())) {
+        assertThat(submit(server, "first")).isEqualTo("6");
+        assertThat(submit(server, "last")).isEqualTo("21");
+        assertThat(submit(server, "new")).isEqualTo("25");
+        assertThat(server.read(new byte[0]).join())
+            .asString(UTF_8)
+            .isEqualTo("first,anonymous,last,new,");
       }
     }
   }

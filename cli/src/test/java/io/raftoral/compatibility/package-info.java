@@ -1,7 +1,7 @@
 /**
- * Tests the current code against earlier releases: their programs, data, nodes and clients. {@code
+ * Tests the current code against earlier releases: their data, nodes and clients. {@code
  * docs/compatibility.md} states the guarantees, and {@code docs/maintaining.md} explains how to
- * generate fixtures.
+ * record fixtures.
  */
 @NullMarked
 package io.raftoral.compatibility;

@@ -11,7 +11,9 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.Tls;
+import io.raftoral.workflow.WorkflowType;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.URL;
@@ -21,14 +23,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs real nodes with the library versions that a host service supplies. */
 class ClusterTest {
+  private static final Path CLI_TESTS =
+      Path.of(System.getProperty("raftoral.root"), "cli/src/test");
+
   /** The fixtures of release 0.1.0; see {@code io.raftoral.compatibility} in the CLI's tests. */
-  private static final Path FIXTURES =
-      Path.of(System.getProperty("raftoral.root"), "cli/src/test/resources/compatibility/0.1.0");
+  private static final Path FIXTURES = CLI_TESTS.resolve("resources/compatibility/0.1.0");
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -108,25 +113,49 @@ class ClusterTest {
   /** Replay compares the current libraries' serialized values with the recorded ones. */
   @Test
   void runsOfTheFirstReleaseFinishWithTheSameResults(@TempDir Path directory) throws Exception {
+    Path classes = compileShop(directory.resolve("classes"));
     try (URLClassLoader program =
         new URLClassLoader(
-            new URL[] {FIXTURES.resolve("program.jar").toUri().toURL()},
-            ClusterTest.class.getClassLoader())) {
+            new URL[] {classes.toUri().toURL()}, ClusterTest.class.getClassLoader())) {
+      WorkflowType<?, ?> values =
+          (WorkflowType<?, ?>) program.loadClass("shop.Kinds").getField("VALUES").get(null);
       NodeBuilder node =
-          (NodeBuilder)
-              program
-                  .loadClass("shop.Shop")
-                  .getMethod("node", String.class, String.class, String.class, Path.class)
-                  .invoke(null, "n1", "127.0.0.1:0", "n1=127.0.0.1:0", directory);
+          Raftoral.node("n1")
+              .cluster("shop")
+              .listen("127.0.0.1:0")
+              .peers("n1=127.0.0.1:0")
+              .dataDir(directory.resolve("data"))
+              .register(values.withDefaultRetriesAccepted());
       node.restore(FIXTURES.resolve("state.backup"));
+      List<String> recorded = Files.readAllLines(FIXTURES.resolve("ends.txt"));
       try (RaftoralNode started = node.start()) {
-        Object outcomes =
-            program
-                .loadClass("shop.Fixture")
-                .getMethod("ends", RaftoralClient.class)
-                .invoke(null, started.client());
-        assertEquals(Files.readAllLines(FIXTURES.resolve("ends.txt")), outcomes);
+        for (String id : List.of("early values", "late values")) {
+          started.client().handle(id).signal("finish", "finished ");
+          started.client().handle(id).result(TIMEOUT);
+          RunDescription end = started.client().describe(id);
+          String outcome = id + ": COMPLETED " + end.result() + " null null " + end.variables();
+          assertTrue(recorded.contains(outcome), outcome);
+        }
       }
     }
+  }
+
+  /** Compiles the workflow whose runs hold a value of every kind. */
+  private static Path compileShop(Path classes) {
+    Path sources = CLI_TESTS.resolve("java");
+    String[] arguments = {
+      "-parameters",
+      "-proc:none",
+      "-cp",
+      System.getProperty("java.class.path"),
+      "-sourcepath",
+      sources.toString(),
+      "-d",
+      classes.toString(),
+      sources.resolve("shop/Kinds.java").toString()
+    };
+    assertEquals(
+        0, ToolProvider.findFirst("javac").orElseThrow().run(System.out, System.err, arguments));
+    return classes;
   }
 }
