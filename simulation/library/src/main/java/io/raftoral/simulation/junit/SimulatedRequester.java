@@ -1,6 +1,5 @@
 package io.raftoral.simulation.junit;
 
-import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.workflow.RefusedException;
@@ -17,14 +16,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The client's side of a request: picks a node, passes the request to its production request
  * server, and advances virtual time until the response arrives.
  */
 final class SimulatedRequester implements Requester {
-  private static final Logger LOG = QueuedLog.of(SimulatedRequester.class);
 
   /** The default client timeout. It is effectively infinite, so the session's timeout applies. */
   static final Duration DEFAULT_TIMEOUT = Duration.ofDays(36_500);

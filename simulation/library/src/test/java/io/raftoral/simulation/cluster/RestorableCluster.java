@@ -129,9 +129,20 @@ final class RestorableCluster implements EngineSetup, Requester {
   RestorableCluster start() {
     cluster.start();
     IntStream.rangeClosed(1, 3).forEach(node -> engine(node).setOrigin(origin));
-    IntStream.rangeClosed(1, 3).forEach(this::announce);
+    IntStream.rangeClosed(1, 3).forEach(this::announceAtBootstrap);
     run(2_000);
     return this;
+  }
+
+  /** The leader of a new cluster becomes active only after every member's announcement. */
+  private void announceAtBootstrap(int node) {
+    await("a leader", () -> control.leader() != 0);
+    if (control.active() != 0) {
+      announce(node);
+      return;
+    }
+    CompletableFuture<?> response = engine(control.leader()).requests().execute(announcement(node));
+    await("the announcement of node " + node, response::isDone);
   }
 
   /** Lets any node serve reads correctly. Must be repeated after a restart. */
@@ -151,9 +162,12 @@ final class RestorableCluster implements EngineSetup, Requester {
   }
 
   void announce(int node) {
-    send(
-        new Request.Announce(
-            node, "n" + node, engine(node).views().announcedTypes(), "a" + ++generation));
+    send(announcement(node));
+  }
+
+  private Request.Announce announcement(int node) {
+    return new Request.Announce(
+        node, "n" + node, engine(node).views().announcedTypes(), "a" + ++generation);
   }
 
   byte[] backup(int node) {

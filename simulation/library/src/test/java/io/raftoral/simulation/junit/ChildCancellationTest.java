@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -233,11 +234,24 @@ class ChildCancellationTest {
     assertThat(calls.values()).containsExactly("reserve pc", "release pc");
   }
 
-  @Test
-  void parentWaitsThirtyMinutesForAChildThatIgnoresCancellationEvenAcrossARestart() {
-    startAndCancel((context, _) -> awaitChild(context, "ignoring"));
+  /** A saga waits once for the result, and once more before it compensates. */
+  @ParameterizedTest
+  @CsvSource({"false, 30", "true, 60"})
+  void parentWaitsThirtyMinutesForAChildThatIgnoresCancellationEvenAcrossARestart(
+      boolean inSaga, int minutes) {
+    startAndCancel(
+        (context, _) -> {
+          if (inSaga) {
+            return awaitChild(context, "ignoring");
+          }
+          try {
+            return context.startChild(child, "pc", "ignoring").result();
+          } finally {
+            context.shielded(() -> call(context, "refund"));
+          }
+        });
     cluster.restartAll();
-    cluster.advance(MINUTE.multipliedBy(19));
+    cluster.advance(MINUTE.multipliedBy(minutes - 11L));
     assertThat(calls).isEmpty();
     cluster.advance(MINUTE.multipliedBy(2));
     assertThat(status("p")).isEqualTo(RunStatus.CANCELLED);

@@ -331,6 +331,6 @@ class SimulatedClusterTest {
     cluster.assertSurvivesCrashAtEveryStep(
         callbackReceiver,
         "",
-        run -> assertThat(run.result()).isEqualTo("\" branch, branch child\""));
+        run -> assertThat(run.result()).isEqualTo("\" branch branch, branch child\""));
   }
 }

@@ -48,7 +48,7 @@ class StepOptionChangesTest {
 
   private static Effect<String> step(WorkflowContext context, String result) {
     return context.sideEffect(
-        "call", String.class, _ -> SimulatedCall.taking(Duration.ofMinutes(10)).call(() -> result));
+        "call", String.class, _ -> SimulatedCall.taking(Duration.ofMinutes(2)).call(() -> result));
   }
 
   private static String oldStep(WorkflowContext context) {
