@@ -91,8 +91,8 @@ final class SlowCluster {
 
   private void bootstrap() {
     cluster.start();
-    await(() -> control.active() != 0);
-    EngineViews leader = Objects.requireNonNull(control.engine(control.active())).views();
+    await(() -> control.leader() != 0);
+    EngineViews leader = Objects.requireNonNull(control.engine(control.leader())).views();
     for (int node = 1; node <= NODES; node++) {
       send(new Request.Announce(node, "n" + node, leader.announcedTypes(), "announce-" + node));
     }
@@ -125,7 +125,7 @@ final class SlowCluster {
   }
 
   CompletableFuture<Answer> serve(Request request) {
-    return cluster.serve(control.active(), request, TIMEOUT_MS);
+    return cluster.serve(control.leader(), request, TIMEOUT_MS);
   }
 
   Answer await(CompletableFuture<Answer> response) {

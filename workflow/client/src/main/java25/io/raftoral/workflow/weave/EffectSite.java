@@ -75,7 +75,7 @@ final class EffectSite {
   private final boolean readOnly;
   private final boolean rejectsLateRequests;
 
-  /** The options that the source states. Read on demand, because only edition 3 needs them. */
+  /** The options that the source states. Read on demand. */
   private volatile @Nullable Set<String> statedOptions;
 
   private final boolean isTool;
