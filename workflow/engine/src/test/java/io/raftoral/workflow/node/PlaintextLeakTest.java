@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -79,7 +78,7 @@ class PlaintextLeakTest {
                     String.class,
                     PlaintextLeakTest::check,
                     name -> "hello " + name);
-                AtomicInteger tries = new AtomicInteger();
+
                 String charged =
                     context
                         .<String>sideEffect(
@@ -87,7 +86,7 @@ class PlaintextLeakTest {
                             String.class,
                             effect -> {
                               effect.progress().report("half of " + person.name());
-                              if (tries.incrementAndGet() == 1) {
+                              if (effect.attempt() == 1) {
                                 throw new Declined(person.name());
                               }
                               return "receipt for " + person.name();
