@@ -13,6 +13,7 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -69,7 +71,8 @@ class Release030ConversationTest {
     }
   }
 
-  private static NodeBuilder node(Path directory, MockProvider provider) {
+  private static NodeBuilder node(
+      Path directory, MockProvider provider, UnaryOperator<WorkflowType<?, ?>> declaration) {
     String address = "127.0.0.1:" + FreePorts.next();
     ChatModel model =
         DurableServices.DEFAULT.model(
@@ -82,7 +85,7 @@ class Release030ConversationTest {
         .listen(address)
         .peers("n1=" + address)
         .dataDir(directory)
-        .register(Support.class, model);
+        .register(declaration.apply(WorkflowType.of(Support.class, model)));
   }
 
   /**
@@ -91,7 +94,9 @@ class Release030ConversationTest {
    */
   public static void main(String[] args) throws Exception {
     try (MockProvider provider = new MockProvider();
-        RaftoralNode node = node(Files.createTempDirectory("conversation"), provider).start()) {
+        RaftoralNode node =
+            node(Files.createTempDirectory("conversation"), provider, UnaryOperator.identity())
+                .start()) {
       provider.respond(
           events(
               openAiChunk(
@@ -114,7 +119,7 @@ class Release030ConversationTest {
               openAiChunk("'content':'You are welcome'", "null"),
               openAiChunk("", "'stop'"),
               "[DONE]"));
-      NodeBuilder builder = node(directory, provider);
+      NodeBuilder builder = node(directory, provider, WorkflowType::withDefaultRetriesAccepted);
       builder.restore(BACKUP);
       try (RaftoralNode node = builder.start()) {
         node.client().handle("open", String.class).signal("ask", "Thank you");

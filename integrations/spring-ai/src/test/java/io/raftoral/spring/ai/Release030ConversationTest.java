@@ -9,6 +9,7 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.ai.chat.client.ChatClient;
@@ -74,7 +76,8 @@ class Release030ConversationTest {
     }
   }
 
-  private static NodeBuilder node(Path directory, MockProvider provider) {
+  private static NodeBuilder node(
+      Path directory, MockProvider provider, UnaryOperator<WorkflowType<?, ?>> declaration) {
     String address = "127.0.0.1:" + FreePorts.next();
     ChatModel model =
         OpenAiChatModel.builder()
@@ -90,7 +93,10 @@ class Release030ConversationTest {
         .listen(address)
         .peers("n1=" + address)
         .dataDir(directory)
-        .register(Support.class, durable.clients(ChatClient.builder(model)), durable.memory());
+        .register(
+            declaration.apply(
+                WorkflowType.of(
+                    Support.class, durable.clients(ChatClient.builder(model)), durable.memory())));
   }
 
   /**
@@ -99,7 +105,9 @@ class Release030ConversationTest {
    */
   public static void main(String[] args) throws Exception {
     try (MockProvider provider = new MockProvider();
-        RaftoralNode node = node(Files.createTempDirectory("conversation"), provider).start()) {
+        RaftoralNode node =
+            node(Files.createTempDirectory("conversation"), provider, UnaryOperator.identity())
+                .start()) {
       provider.respond(
           events(
               openAiChunk(
@@ -122,7 +130,7 @@ class Release030ConversationTest {
               openAiChunk("'content':'You are welcome'", "null"),
               openAiChunk("", "'stop'"),
               "[DONE]"));
-      NodeBuilder builder = node(directory, provider);
+      NodeBuilder builder = node(directory, provider, WorkflowType::withDefaultRetriesAccepted);
       builder.restore(BACKUP);
       try (RaftoralNode node = builder.start()) {
         node.client().handle("open", String.class).signal("ask", "Thank you");
