@@ -32,16 +32,11 @@
 set -euf
 [ "${MVNW_VERBOSE-}" != debug ] || set -x
 
-# Added for Raftoral; keep this block when updating the wrapper. On the project's JDK, Maven compiles in its own process, which is
-# faster. If none is found, toolchains.xml may still name one. The sizes avoid full collections.
+# Added for Raftoral; keep this block when updating the wrapper. It finds the required JDK, even if another is the
+# default. The sizes avoid full collections.
 if command -v bash >/dev/null; then
-  if jdk=$(bash "$(dirname "$0")/.mvn/find-jdk" 2>/dev/null); then
-    export JAVA_HOME="$jdk"
-  elif [ ! -f "${MAVEN_USER_HOME:-${HOME-}/.m2}/toolchains.xml" ]; then
-    exec bash "$(dirname "$0")/.mvn/find-jdk"
-  else
-    bash "$(dirname "$0")/.mvn/find-jdk" || echo "Trying the JDKs in toolchains.xml." >&2
-  fi
+  JAVA_HOME=$(bash "$(dirname "$0")/.mvn/find-jdk")
+  export JAVA_HOME
 fi
 export MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m}"
 

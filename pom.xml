@@ -347,8 +347,6 @@
 
   <properties>
     <java.release>25</java.release>
-    <!-- The Java release for client code. The compiler enforces it, and all tests run on the newer release. -->
-    <java.release.clients>21</java.release.clients>
     <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -Xep:DoNotCallSuggester:OFF -Xep:OperatorPrecedence:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftoral -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</compiler.checks>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible archives: the same sources give the same bytes. -->
@@ -540,24 +538,10 @@
           <version>3.16.0</version>
           <configuration>
             <release>${java.release}</release>
-            <testRelease>25</testRelease>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- If Maven runs on an older JDK, javac is forked with these -J options. Otherwise it runs inside Maven, which is
-                   faster, with the options in .mvn/jvm.config. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              <!-- javac runs inside Maven, with the options in .mvn/jvm.config. -->
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -578,23 +562,6 @@
               <id>default-testCompile</id>
               <phase>${tests.compile.phase}</phase>
               <configuration><compilerArgs combine.children="append"><arg>${compiler.checks.tests}</arg></compilerArgs></configuration>
-            </execution>
-            <execution>
-              <!-- Recompiles selected classes for clients on an older Java. A module enables this by setting a
-                   phase and listing the classes. -->
-              <id>clients</id>
-              <phase>none</phase>
-              <goals><goal>compile</goal></goals>
-              <configuration>
-                <release>${java.release.clients}</release>
-                <proc>none</proc>
-                <annotationProcessorPaths combine.self="override"/>
-                <compilerArgs combine.self="override">
-                  <arg>-J-XX:TieredStopAtLevel=1</arg>
-                  <arg>-J-XX:+UseSerialGC</arg>
-                  <arg>-implicit:none</arg>
-                </compilerArgs>
-              </configuration>
             </execution>
           </executions>
         </plugin>
@@ -654,17 +621,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration><version>[25,)</version></configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>3.8.0</version>
         <executions>
@@ -674,7 +630,7 @@
             <configuration>
               <rules>
                 <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
-                <requireJavaVersion><version>[17,)</version></requireJavaVersion>
+                <requireJavaVersion><version>[25,)</version></requireJavaVersion>
                 <requirePluginVersions/>
                 <dependencyConvergence/>
                 <banDuplicatePomDependencyVersions/>
@@ -743,7 +699,7 @@
           </sourceFileExcludes>
           <!-- The API's sources refer to internal packages of the same module. -->
           <additionalOptions>
-            <additionalOption>-sourcepath '${project.build.sourceDirectory}${path.separator}${project.basedir}/src/main/java25'</additionalOption>
+            <additionalOption>-sourcepath '${project.build.sourceDirectory}'</additionalOption>
           </additionalOptions>
           <legacyMode>true</legacyMode>
           <notimestamp>true</notimestamp>

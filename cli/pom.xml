@@ -47,18 +47,6 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- The entry point must load on an older Java to report the required version. -->
-            <id>clients</id>
-            <phase>compile</phase>
-            <configuration><includes><include>io/raftoral/cli/Main.java</include></includes></configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <!-- The launcher runs from target/classes and this list of jars, without packaging. The file name holds the
              build's start time, so that the launcher can detect newer sources. -->
         <groupId>org.apache.maven.plugins</groupId>

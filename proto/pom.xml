@@ -12,7 +12,6 @@
   <name>Raftoral :: proto</name>
   <description>The wire and disk schema, and the codec between it and the records of the Raft core.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.proto</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <empty-javadoc.phase>package</empty-javadoc.phase>

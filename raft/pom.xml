@@ -12,7 +12,6 @@
   <name>Raftoral :: raft</name>
   <description>The Raft consensus core, a pure state machine, and the driver that runs it. No third-party dependency.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.raft</module.name>
     <version.pitest>1.30.2</version.pitest>
     <version.pitest-junit5>1.2.3</version.pitest-junit5>

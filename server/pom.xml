@@ -12,7 +12,6 @@
   <name>Raftoral :: server</name>
   <description>A Raft server that replicates your own state machine, without the workflow engine.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.server</module.name>
     <reach.classes>io/raftoral/server/**</reach.classes>
     <reach.minimum>0.63</reach.minimum>

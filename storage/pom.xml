@@ -12,7 +12,6 @@
   <name>Raftoral :: storage</name>
   <description>RocksDB log and state stores, and their in-memory equivalents.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.storage</module.name>
     <!-- Most tests wait for disks or other nodes. -->
     <tests.at-once>3</tests.at-once>

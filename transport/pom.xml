@@ -12,7 +12,6 @@
   <name>Raftoral :: transport</name>
   <description>Netty TCP transport: peer messages and client requests on one port.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.transport</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <empty-javadoc.phase>package</empty-javadoc.phase>

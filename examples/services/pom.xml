@@ -48,8 +48,6 @@
           <!-- A separate repository, so that previously installed artifacts cannot replace this build's. -->
           <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
           <properties>
-            <!-- The first goal of each project selects the JDK toolchain, because an older JDK may be the default. -->
-            <toolchain.jdk.version>[25,)</toolchain.jdk.version>
             <maven.repo.local.tail>${settings.localRepository}</maven.repo.local.tail>
             <rolling>${rolling}</rolling>
             <raftoral.root>${maven.multiModuleProjectDirectory}</raftoral.root>

@@ -13,7 +13,6 @@
   <name>Raftoral :: agents</name>
   <description>Library-independent support for model and tool calls as workflow steps, and a scripted model for tests.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.agents</module.name>
     <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>

@@ -13,7 +13,6 @@
   <name>Raftoral :: langchain4j</name>
   <description>Durable LangChain4j agents, whose conversations survive node failures.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.langchain4j</module.name>
     <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>

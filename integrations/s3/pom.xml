@@ -13,7 +13,6 @@
   <name>Raftoral :: S3</name>
   <description>Keeps large values and exported runs in an S3-compatible store.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.s3</module.name>
   </properties>
   <dependencies>

@@ -13,7 +13,6 @@
   <name>Raftoral :: spring-ai</name>
   <description>Durable Spring AI agents, whose conversations survive node failures.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.spring.ai</module.name>
     <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>

@@ -13,7 +13,6 @@
   <name>Raftoral :: spring-boot</name>
   <description>Auto-configuration for Spring Boot 4: a node or a client, the application's workflows, life cycle and health.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.spring.boot</module.name>
     <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>

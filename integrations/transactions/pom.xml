@@ -13,7 +13,6 @@
   <name>Raftoral :: transactions</name>
   <description>Side effects that commit exactly once into the application's own database, and transactions that start workflows.</description>
   <properties>
-    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.transactions</module.name>
     <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>

@@ -43,21 +43,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- The test entry points must load on an older Java to report the required version. -->
-            <id>clients</id>
-            <phase>compile</phase>
-            <configuration>
-              <includes><include>io/raftoral/simulation/junit/*.java</include><include>io/raftoral/simulation/jqwik/*.java</include></includes>
-              <excludes><exclude>io/raftoral/simulation/junit/TestEffect.java</exclude><exclude>io/raftoral/simulation/junit/SimulatedCall.java</exclude><exclude>io/raftoral/simulation/junit/PlanExecution.java</exclude></excludes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

@@ -41,32 +41,6 @@
           </archive>
         </configuration>
       </plugin>
-      <plugin>
-        <!-- Classes that use the class file API or scoped values. Only nodes and compilers load those;
-             other code checks JavaRelease first (Java25BoundaryTest). -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.9.1</version>
-        <executions>
-          <execution>
-            <goals><goal>add-source</goal></goals>
-            <configuration><sources><source>src/main/java25</source></sources></configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>clients</id>
-            <phase>compile</phase>
-            <configuration>
-              <compileSourceRoots><root>${project.build.sourceDirectory}</root></compileSourceRoots>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

@@ -12,10 +12,10 @@
   <groupId>com.example</groupId>
   <artifactId>client</artifactId>
   <version>1</version>
-  <description>A service on Java 21 that hosts no node: it starts workflows that run elsewhere, and talks to them.</description>
+  <description>A service that hosts no node: it starts workflows that run elsewhere, and talks to them.</description>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
     <raftoral.root>${project.basedir}/../../..</raftoral.root>
   </properties>
@@ -25,7 +25,7 @@
     <!-- Unlike the starter, this artifact depends on neither RocksDB nor the engine. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot</artifactId><version>${version.raftoral}</version></dependency>
     <!-- For the nodes that the tests start on a newer Java. -->
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><version>${version.raftoral}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><version>${version.raftoral}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>
   </dependencies>
 
@@ -33,7 +33,7 @@
     <finalName>client</finalName>
     <plugins>
       <plugin>
-        <!-- Copies the client's dependencies to target/lib, and the nodes' to target/test-lib. -->
+        <!-- Copies the client's dependencies to target/lib. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -42,12 +42,6 @@
             <phase>package</phase>
             <goals><goal>copy-dependencies</goal></goals>
             <configuration><includeScope>runtime</includeScope><outputDirectory>${project.build.directory}/lib</outputDirectory></configuration>
-          </execution>
-          <execution>
-            <id>test-lib</id>
-            <phase>package</phase>
-            <goals><goal>copy-dependencies</goal></goals>
-            <configuration><outputDirectory>${project.build.directory}/test-lib</outputDirectory></configuration>
           </execution>
         </executions>
       </plugin>

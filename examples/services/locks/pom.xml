@@ -9,7 +9,7 @@
   <description>A lock service with leases and fencing tokens on the standalone Raft server.</description>
 
   <properties>
-    <maven.compiler.release>21</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <!-- The simulator needs Java 25. -->
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

@@ -28,7 +28,7 @@
 
   <profiles>
     <profile>
-      <!-- No toolchain is selected if Maven runs on JDK 25, and the java on the PATH may be older. -->
+      <!-- The java on the PATH may be older. -->
       <id>maven-jdk</id>
       <activation><jdk>[25,)</jdk></activation>
       <properties><java.executable>${java.home}/bin/java</java.executable></properties>

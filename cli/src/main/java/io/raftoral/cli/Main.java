@@ -1,7 +1,6 @@
 package io.raftoral.cli;
 
 import io.raftoral.cli.text.Screen;
-import io.raftoral.workflow.base.JavaRelease;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
@@ -11,13 +10,11 @@ public final class Main {
 
   /** Runs the command that the arguments name, and ends the process with its exit code. */
   public static void main(String[] args) {
-    if (!JavaRelease.RUNS_NODES) {
-      System.err.println("raftoral: " + JavaRelease.tooOldFor("the raftoral command"));
-      System.exit(1);
-    }
+
     PrintWriter out = new PrintWriter(System.out, false, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-    Screen screen = Screen.of(out, err, System.getProperty("raftoral.columns", ""), System.getenv());
+    Screen screen =
+        Screen.of(out, err, System.getProperty("raftoral.columns", ""), System.getenv());
     int exitCode = new RaftoralCli(screen, System.getenv()).run(args);
     out.flush();
     err.flush();

@@ -55,7 +55,7 @@ class ApiBoundaryTest {
           Stream.of("raft", "proto", "transport", "storage", "server", "simulation/library")
               .map(ROOT::resolve);
       return Stream.concat(others, Stream.concat(workflow, integrations))
-          .flatMap(module -> Stream.of("src/main/java", "src/main/java25").map(module::resolve))
+          .map(module -> module.resolve("src/main/java"))
           .filter(Files::isDirectory)
           .toList();
     }

@@ -2,7 +2,7 @@
  * A Raft server that replicates an application's own state machine. Start with {@link
  * io.raftoral.server.RaftServer} and {@link io.raftoral.server.RaftStateMachine}.
  *
- * <p>This package does not depend on the workflow engine and runs on Java 21.
+ * <p>This package does not depend on the workflow engine.
  *
  * <p>This documentation assumes that every server runs this release. The upgrade notes, {@code
  * UPGRADING.md}, list what differs in a mixed cluster.

@@ -1,7 +1,5 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.base.JavaRelease;
-
 /** The entry point for configuring and starting an embedded node. */
 public final class Raftoral {
   private Raftoral() {}
@@ -11,13 +9,11 @@ public final class Raftoral {
    *
    * @param name the node's name, one of those passed to {@link NodeBuilder#peers}; may contain
    *     letters, digits and {@code . _ -}
-   * @throws ConfigurationException if the name is empty or contains other characters, if the Java
-   *     version is older than 25, or if a library on the class path is too old
+   * @throws ConfigurationException if the name is empty or contains other characters, or if a
+   *     library on the class path is too old
    */
   public static NodeBuilder node(String name) {
-    if (!JavaRelease.RUNS_NODES) {
-      throw new ConfigurationException(JavaRelease.tooOldFor("a node"));
-    }
+
     LibraryCheck.run();
     return new NodeBuilder(name);
   }

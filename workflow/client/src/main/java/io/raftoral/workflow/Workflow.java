@@ -1,6 +1,5 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.base.JavaRelease;
 import java.io.Serializable;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +38,7 @@ public final class Workflow {
 
   /** Returns whether the current thread is executing a workflow. */
   public static boolean isRunning() {
-    return JavaRelease.RUNS_NODES && Current.isWorkflow();
+    return Current.isWorkflow();
   }
 
   /**
@@ -47,7 +46,7 @@ public final class Workflow {
    * are not workflow code and are not recorded separately.
    */
   public static boolean isEffect() {
-    return JavaRelease.RUNS_NODES && Current.isEffect();
+    return Current.isEffect();
   }
 
   /** Returns the workflow ID with which the run was started. */

@@ -39,11 +39,7 @@ final class AsyncWorker {
                     if (effect.attempt() == 1) {
                       throw new IllegalStateException("the supplier is busy");
                     }
-                    return wish.what()
-                        + " in attempt "
-                        + effect.attempt()
-                        + " on Java "
-                        + Runtime.version().feature();
+                    return wish.what() + " in attempt " + effect.attempt();
                   })
               .start();
       System.out.println(

@@ -3,7 +3,6 @@ package com.example.keyvalue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,19 +29,7 @@ class PackagedIT {
 
   @Test
   void valuesSurviveARestart() throws Exception {
-    putRestartAndGet(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
-  }
-
-  @Test
-  void runsOnJava21() throws Exception {
-    Path launcher = Path.of(System.getProperty("raftoral.root", "."), ".ci", "java-21");
-    assumeTrue(
-        Files.isExecutable(launcher)
-            && new ProcessBuilder(launcher.toString(), "java", "-version").start().waitFor() == 0);
-    putRestartAndGet(List.of(launcher.toString(), "java"));
-  }
-
-  private void putRestartAndGet(List<String> java) throws Exception {
+    List<String> java = List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     Path data = Files.createTempDirectory(Path.of("target"), "data");
     assertEquals(List.of("\"\"", "\"1\""), run(java, data, "put a 1\nput a two words\n"));
     assertEquals(List.of("\"two words\"", "\"\""), run(java, data, "get a\nget b\n"));

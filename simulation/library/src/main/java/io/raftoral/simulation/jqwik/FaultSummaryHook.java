@@ -2,7 +2,6 @@ package io.raftoral.simulation.jqwik;
 
 import io.raftoral.simulation.faults.FaultSummary;
 import io.raftoral.simulation.junit.FaultPlan;
-import io.raftoral.workflow.base.JavaRelease;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -25,8 +24,7 @@ public final class FaultSummaryHook implements AroundPropertyHook {
 
   @Override
   public boolean appliesTo(Optional<AnnotatedElement> element) {
-    return JavaRelease.RUNS_NODES
-        && element.orElse(null) instanceof Method property
+    return element.orElse(null) instanceof Method property
         && List.of(property.getParameterTypes()).contains(FaultPlan.class);
   }
 

@@ -3,8 +3,6 @@ package io.raftoral.simulation.junit;
 import io.raftoral.simulation.faults.FaultList;
 import io.raftoral.simulation.faults.FaultSearch;
 import io.raftoral.simulation.faults.PlannedFault;
-import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.base.JavaRelease;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +77,7 @@ public final class FaultPlan {
    * plan from the same seed, so use {@link #parse} in a regression test.
    */
   public static FaultPlan fromSeed(long seed) {
-    checkJavaRelease();
+
     return new FaultPlan(FaultSearch.generate(seed));
   }
 
@@ -91,14 +89,8 @@ public final class FaultPlan {
    * @throws IllegalArgumentException if the text is not a plan
    */
   public static FaultPlan parse(String text) {
-    checkJavaRelease();
-    return new FaultPlan(FaultList.parse(text));
-  }
 
-  private static void checkJavaRelease() {
-    if (!JavaRelease.RUNS_NODES) {
-      throw new ConfigurationException(JavaRelease.tooOldFor("a fault plan"));
-    }
+    return new FaultPlan(FaultList.parse(text));
   }
 
   /**

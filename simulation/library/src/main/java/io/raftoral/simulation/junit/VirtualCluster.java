@@ -7,7 +7,6 @@ import io.raftoral.simulation.faults.FaultSites;
 import io.raftoral.simulation.faults.FaultSummary;
 import io.raftoral.simulation.faults.FaultTimeline;
 import io.raftoral.workflow.AnnotatedClasses;
-import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Entry;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -21,7 +20,6 @@ import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.annotated.ForwardingHandle;
 import io.raftoral.workflow.annotated.ForwardingWatchable;
 import io.raftoral.workflow.annotated.RunCalls;
-import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.client.SealingRequester;
@@ -111,9 +109,7 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Returns a builder for a cluster with the given number of nodes, from 1 to 9. */
   public static SimulatedCluster.Builder of(int nodes) {
-    if (!JavaRelease.RUNS_NODES) {
-      throw new ConfigurationException(JavaRelease.tooOldFor("a simulated cluster"));
-    }
+
     if (nodes < 1 || nodes > 9) {
       throw new IllegalArgumentException("a simulated cluster has 1 to 9 nodes, not " + nodes);
     }

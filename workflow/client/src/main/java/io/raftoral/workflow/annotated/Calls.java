@@ -1,7 +1,6 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.AnnotatedClasses;
-import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypeRef;
@@ -10,7 +9,6 @@ import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowRun;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.weave.HandlerMethod;
@@ -31,10 +29,7 @@ public final class Calls implements AnnotatedClasses {
   @Override
   public WorkflowType<?, ?> type(
       Class<?> workflow, boolean weave, LintPolicy lint, Object... dependencies) {
-    if (!JavaRelease.RUNS_NODES) {
-      throw new ConfigurationException(
-          JavaRelease.tooOldFor("running " + workflow.getSimpleName()));
-    }
+
     return Registration.of(workflow, weave, lint, dependencies);
   }
 

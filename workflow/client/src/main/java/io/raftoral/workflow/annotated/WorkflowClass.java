@@ -5,7 +5,6 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.WorkflowShape;
@@ -33,8 +32,7 @@ final class WorkflowClass {
 
   private WorkflowClass(Class<?> type) {
     this.type = type;
-    WorkflowShape parsedShape =
-        JavaRelease.RUNS_NODES ? ShapeReader.ofLoaded(type) : LoadedShape.of(type);
+    WorkflowShape parsedShape = ShapeReader.ofLoaded(type);
     if (parsedShape == null) {
       throw new ConfigurationException(
           "the class file of " + type.getName() + " is not on the class path");
@@ -78,7 +76,7 @@ final class WorkflowClass {
   public static WorkflowClass of(Class<?> type) {
     // Inside woven code, references to the workflow class name its woven copy, which has no class
     // file.
-    return CACHE.get(JavaRelease.RUNS_NODES ? Twin.original(type) : type);
+    return CACHE.get(Twin.original(type));
   }
 
   Class<?> type() {

@@ -1,16 +1,25 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.bytecode.ClassSource;
-import java.lang.invoke.MethodType;
-import java.nio.ByteBuffer;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves a method reference through a compiler-generated wrapper method. Kotlin generates one for
- * null checks, and javac for a lambda such as {@code (checkout, order) -> checkout.run(order)}. The
- * bytecode is parsed by hand, because clients may run on Java 21, which has no class file API.
+ * null checks, and javac for a lambda such as {@code (checkout, order) -> checkout.run(order)}.
  */
 final class Wrappers {
   /** The package of Kotlin's null checks. */
@@ -55,33 +64,28 @@ final class Wrappers {
     if (bytes == null) {
       return null;
     }
-    ClassBytes file = new ClassBytes(bytes);
-    ClassBytes.Code code = file.code(method, descriptor);
-    return code == null
-        ? null
-        : call(
-            file,
-            code.instructions(),
-            parameters(code.isStatic(), MethodType.fromMethodDescriptorString(descriptor, loader)));
+    return ClassFile.of().parse(bytes).methods().stream()
+        .filter(each -> each.methodName().equalsString(method))
+        .filter(each -> each.methodType().equalsString(descriptor))
+        .findFirst()
+        .flatMap(each -> each.code().map(code -> forwardingOf(code, parameterSlots(each))))
+        .orElse(null);
   }
 
-  private static @Nullable Forwarding call(
-      ClassBytes file, ByteBuffer code, List<Integer> parameters) {
+  private static @Nullable Forwarding forwardingOf(CodeModel code, List<Integer> parameters) {
     Call targetCall = null;
     String resultBox = null;
     List<Integer> loadedSlots = new ArrayList<>();
-    while (code.hasRemaining()) {
-      int opcode = code.get() & 0xFF;
-      switch (Instruction.of(opcode)) {
-        case LOAD -> loadedSlots.add(code.get() & 0xFF);
-        case SHORT_LOAD -> loadedSlots.add((opcode - Instruction.FIRST_SHORT_LOAD) % 4);
-        case CONSTANT -> {
-          loadedSlots.add(NOT_A_PARAMETER);
-          code.position(code.position() + Instruction.operands(opcode));
-        }
-        case CALL -> {
-          Call call = file.call(code.getShort() & 0xFFFF);
-          code.position(code.position() + Instruction.operands(opcode) - Short.BYTES);
+    for (CodeElement element : code) {
+      switch (element) {
+        case LoadInstruction load -> loadedSlots.add(load.slot());
+        case ConstantInstruction _ -> loadedSlots.add(NOT_A_PARAMETER);
+        case InvokeInstruction invoke -> {
+          Call call =
+              new Call(
+                  invoke.owner().asInternalName(),
+                  invoke.name().stringValue(),
+                  invoke.type().stringValue());
           if (call.owner.startsWith(KOTLIN)) {
             loadedSlots.clear();
           } else if (!call.isBoxing()) {
@@ -97,64 +101,30 @@ final class Wrappers {
             resultBox = call.owner;
           }
         }
-        case PASS_THROUGH -> code.position(code.position() + Instruction.operands(opcode));
-        case UNSUPPORTED -> {
+        case Instruction other when !passesThrough(other) -> {
           return null;
         }
+        default -> {}
       }
     }
     return targetCall == null ? null : new Forwarding(targetCall, resultBox);
   }
 
-  /** The slots of a method's parameters. */
-  private static List<Integer> parameters(boolean isStatic, MethodType type) {
-    List<Integer> slots = new ArrayList<>();
-    int slot = isStatic ? 0 : 1;
-    for (Class<?> parameter : type.parameterList()) {
-      slots.add(slot);
-      slot += parameter == long.class || parameter == double.class ? 2 : 1;
-    }
-    return slots;
+  /** Whether it casts, drops or returns the value on the stack, or loads Kotlin's {@code Unit}. */
+  private static boolean passesThrough(Instruction instruction) {
+    return switch (instruction.opcode()) {
+      case CHECKCAST, POP, POP2, GETSTATIC -> true;
+      default -> instruction instanceof ReturnInstruction;
+    };
   }
 
-  /** The categories of JVM instructions that matter in a forwarding method. */
-  private enum Instruction {
-    LOAD,
-    SHORT_LOAD,
-    CONSTANT,
-    CALL,
-    /** Casts, drops or returns the value on the stack, or returns Kotlin's {@code Unit}. */
-    PASS_THROUGH,
-    UNSUPPORTED;
-
-    /** The opcode of {@code iload_0}, the first load with an implicit slot. */
-    static final int FIRST_SHORT_LOAD = 0x1A;
-
-    static Instruction of(int opcode) {
-      if (opcode <= 0x14) {
-        return CONSTANT;
-      }
-      if (opcode < FIRST_SHORT_LOAD) {
-        return LOAD;
-      }
-      if (opcode <= 0x2D) {
-        return SHORT_LOAD;
-      }
-      return switch (opcode) {
-        case 0xB6, 0xB7, 0xB8, 0xB9 -> CALL;
-        case 0x57, 0x58, 0xAC, 0xAD, 0xAE, 0xAF, 0xB0, 0xB1, 0xB2, 0xC0 -> PASS_THROUGH;
-        default -> UNSUPPORTED;
-      };
+  private static List<Integer> parameterSlots(MethodModel method) {
+    List<Integer> slots = new ArrayList<>();
+    int slot = method.flags().has(AccessFlag.STATIC) ? 0 : 1;
+    for (ClassDesc parameter : method.methodTypeSymbol().parameterList()) {
+      slots.add(slot);
+      slot += TypeKind.from(parameter).slotSize();
     }
-
-    /** How many bytes follow a constant, a call or a pass-through instruction. */
-    static int operands(int opcode) {
-      return switch (opcode) {
-        case 0x10, 0x12 -> 1;
-        case 0x11, 0x13, 0x14, 0xB2, 0xB6, 0xB7, 0xB8, 0xC0 -> 2;
-        case 0xB9 -> 4;
-        default -> 0;
-      };
-    }
+    return slots;
   }
 }

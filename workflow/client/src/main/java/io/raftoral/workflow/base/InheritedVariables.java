@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 public final class InheritedVariables {
   private static final InheritedVariables NONE = new InheritedVariables(Map.of());
 
+  private static final ScopedValue<InheritedVariables> CURRENT = ScopedValue.newInstance();
+
   private final Map<String, Inherited> byName;
 
   /**
@@ -30,7 +32,7 @@ public final class InheritedVariables {
 
   /** Returns the current thread's snapshot. */
   public static InheritedVariables current() {
-    return areBound() ? InheritedScope.get() : NONE;
+    return CURRENT.orElse(NONE);
   }
 
   /** Returns a copy with another branch's variables, which shadow those of the same name. */
@@ -45,7 +47,7 @@ public final class InheritedVariables {
     if (byName.isEmpty()) {
       body.run();
     } else {
-      InheritedScope.run(this, body);
+      ScopedValue.where(CURRENT, this).run(body);
     }
   }
 
@@ -73,6 +75,6 @@ public final class InheritedVariables {
 
   /** Whether a snapshot is bound to this thread. */
   public static boolean areBound() {
-    return JavaRelease.RUNS_NODES && InheritedScope.isBound();
+    return CURRENT.isBound();
   }
 }

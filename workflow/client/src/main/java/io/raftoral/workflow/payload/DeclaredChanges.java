@@ -2,7 +2,6 @@ package io.raftoral.workflow.payload;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.bytecode.FieldReaders;
 import java.util.Collection;
 import java.util.List;
@@ -68,7 +67,6 @@ final class DeclaredChanges {
             && property.hasGetter()
             && property.getGetter().getAnnotated().trySetAccessible()
             && Objects.deepEquals(accessor.getValue(value), accessor.getValue(copy))
-            && JavaRelease.RUNS_NODES
             && otherReaders(field, accessor.getName()).isEmpty();
   }
 
@@ -99,7 +97,7 @@ final class DeclaredChanges {
 
   private static void warnIfDefaultIsVisible(
       AnnotatedField field, AnnotatedMethod getter, Object value) {
-    String readers = JavaRelease.RUNS_NODES ? otherReaders(field, getter.getName()) : "";
+    String readers = otherReaders(field, getter.getName());
     if (!readers.isEmpty()
         && getter.getAnnotated().trySetAccessible()
         && getter.getValue(value) != null) {

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.payload;
 
 import com.google.protobuf.Message;
-import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.bytecode.RecordCode;
 import java.io.Serializable;
 import java.lang.reflect.Modifier;
@@ -96,12 +95,11 @@ final class LostState {
         }
       };
 
-  /** Java 21 cannot analyze class files, so its clients compare every record. */
   private static final ClassValue<Boolean> KEEPS_COMPONENTS =
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> record) {
-          return JavaRelease.RUNS_NODES && RecordCode.keepsComponents(record);
+          return RecordCode.keepsComponents(record);
         }
       };
 

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.base.Debugger;
-import io.raftoral.workflow.base.JavaRelease;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.security.CodeSource;
@@ -24,12 +23,11 @@ public final class WeavingAgent implements ClassFileTransformer {
                   + " Start the main class with -cp, or remove the option and weave at build time (docs/annotations.md).");
       return;
     }
-    if (JavaRelease.RUNS_NODES) {
-      Debugger.onWeavingAgentInstalled();
-      // Transformers that can retransform run last, so JaCoCo sees the original class files
-      // regardless of the order of the options.
-      instrumentation.addTransformer(new WeavingAgent(), true);
-    }
+
+    Debugger.onWeavingAgentInstalled();
+    // Transformers that can retransform run last, so JaCoCo sees the original class files
+    // regardless of the order of the options.
+    instrumentation.addTransformer(new WeavingAgent(), true);
   }
 
   @Override

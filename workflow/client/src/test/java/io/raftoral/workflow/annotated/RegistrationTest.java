@@ -81,7 +81,6 @@ class RegistrationTest {
   void accessorsAreNotEntryMethods() {
     for (Class<?> each : List.of(WithAccessors.class, WithPackagePrivateEntry.class)) {
       assertThat(WorkflowClass.of(each).entry().getName()).isEqualTo("run");
-      assertThat(LoadedShape.of(each).entry()).hasFieldOrPropertyWithValue("name", "run");
     }
   }
 
@@ -90,7 +89,6 @@ class RegistrationTest {
   void aLonePublicAccessorAndANonPublicMethodAreAmbiguous() {
     assertThatThrownBy(() -> WorkflowType.of(WithOneAccessor.class))
         .hasMessageContaining("2 candidate entry methods, isPaid(), run(): keep one public");
-    assertThat(LoadedShape.of(WithOneAccessor.class).entry()).isNull();
   }
 
   @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.lint.LintPolicy;
-import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.stream.Stream;
@@ -58,9 +57,7 @@ class RegistrationLintTest {
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[clock] System.nanoTime() in RegistrationLintTest.Agent.time");
     assertThat(register(Agent.class, LintPolicy.parse("clock=off"))).isEqualTo("Agent");
-    assertThat(LoadedShape.of(Agent.class).entry())
-        .extracting(WorkflowShape.Method::name)
-        .isEqualTo("run");
+    assertThat(WorkflowClass.of(Agent.class).entry().getName()).isEqualTo("run");
   }
 
   private static String register(Class<?> type, LintPolicy policy, Object... services) {

@@ -2,7 +2,6 @@ package io.raftoral.workflow.lint.javac;
 
 import com.sun.source.util.JavacTask;
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.util.Set;
 import javax.annotation.processing.AbstractProcessor;
@@ -30,9 +29,7 @@ public final class WorkflowProcessor extends AbstractProcessor {
   @Override
   public synchronized void init(ProcessingEnvironment environment) {
     super.init(environment);
-    if (!JavaRelease.RUNS_NODES) {
-      return;
-    }
+
     String optionValue = environment.getOptions().get(OPTION);
     try {
       LintPolicy policy = optionValue == null ? LintPolicy.DEFAULT : LintPolicy.parse(optionValue);
@@ -72,15 +69,7 @@ public final class WorkflowProcessor extends AbstractProcessor {
 
   @Override
   public boolean process(Set<? extends TypeElement> annotations, RoundEnvironment round) {
-    if (!JavaRelease.RUNS_NODES
-        && annotations.stream()
-            .anyMatch(each -> each.getSimpleName().contentEquals("DistributedWorkflow"))) {
-      processingEnv
-          .getMessager()
-          .printMessage(
-              Diagnostic.Kind.NOTE,
-              "workflow classes are not checked by this compiler, which is older than Java 25; they are checked at registration");
-    }
+
     return false;
   }
 }

@@ -1,11 +1,8 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.base.JavaRelease;
-
 /**
  * Holds the workflow or side effect that is executing on the current thread. The engine binds these
- * values around workflow code and side effect bodies. Java 21 cannot load this class, so code that
- * clients load must check {@link JavaRelease} before calling its methods.
+ * values around workflow code and side effect bodies.
  */
 public final class Current {
   /** The context of the workflow that the current thread is executing. */
