@@ -24,7 +24,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId></dependency>
     <!-- Unlike the starter, this artifact depends on neither RocksDB nor the engine. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot</artifactId><version>${version.raftoral}</version></dependency>
-    <!-- For the nodes that the tests start on a newer Java. -->
+    <!-- For the nodes that the tests start. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><version>${version.raftoral}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>
   </dependencies>

@@ -302,7 +302,7 @@ class RefusedClassesTest {
 
   @Test
   void rejectsValuesThatDoNotRoundTripThroughJson() {
-    assertThatThrownBy(() -> Registration.of(BadPayloads.class, true, LintPolicy.NONE))
+    assertThatThrownBy(() -> Registration.of(BadPayloads.class, true, LintPolicy.DEFAULT))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
             "parameter first of BadPayloads.run, a Forgetful: JSON serialization loses secret")
