@@ -41,10 +41,16 @@ class DataCompatibilityTest {
     return Release.all().stream().filter(each -> !each.isAtLeast("0.4.0")).toList();
   }
 
+  /** Returns one directory of each older release, and all of the previous release. */
   static Stream<Arguments> directories() {
-    return Release.all().stream()
-        .flatMap(
-            release -> release.directories().stream().map(data -> Arguments.of(release, data)));
+    return Stream.concat(
+        olderReleases().stream().map(release -> Arguments.of(release, "data.zip")),
+        Release.previous().directories().stream()
+            .map(data -> Arguments.of(Release.previous(), data)));
+  }
+
+  static List<Release> olderReleasesWithTwoLogStores() {
+    return olderReleases().stream().filter(each -> each.isAtLeast("0.2.0")).toList();
   }
 
   @ParameterizedTest
@@ -59,6 +65,13 @@ class DataCompatibilityTest {
           .containsAll(Files.readAllLines(release.fixture("picture.txt")));
       assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("olderReleasesWithTwoLogStores")
+  @Tag("long")
+  void theSameRunsFinishWithTheLogInRocksDb(Release release) throws IOException {
+    anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(release, "data-rocksdb.zip");
   }
 
   /**
