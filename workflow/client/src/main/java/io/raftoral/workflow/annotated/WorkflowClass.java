@@ -114,6 +114,9 @@ final class WorkflowClass {
             .withRunsOn(annotation == null ? WorkflowType.EVERY_NODE : annotation.runsOn())
             .withSearchable(annotation == null ? new String[0] : annotation.searchable())
             .withSuspendOn(annotation == null ? List.of() : List.of(annotation.suspendOn()));
+    if (annotation != null && annotation.defaultRetriesAccepted()) {
+      plain = plain.withDefaultRetriesAccepted();
+    }
     return annotation == null || annotation.edition() == 0
         ? plain
         : plain.withEdition(annotation.edition());

@@ -40,6 +40,12 @@ public @interface DistributedWorkflow {
   int edition() default 0;
 
   /**
+   * Confirms, for one upgrade, that the steps without a retry policy are safe to repeat. See {@link
+   * io.raftoral.workflow.WorkflowType#withDefaultRetriesAccepted}.
+   */
+  boolean defaultRetriesAccepted() default false;
+
+  /**
    * Selects the nodes that must be able to run this workflow. The default is all members. {@code
    * "*"} selects the nodes on which it is registered, and any other string selects the nodes with
    * that {@linkplain io.raftoral.workflow.NodeBuilder#label label}. See {@link

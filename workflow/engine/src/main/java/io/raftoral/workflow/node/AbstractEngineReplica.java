@@ -48,7 +48,7 @@ abstract class AbstractEngineReplica implements Replica {
 
   @Override
   public boolean isAnnounced() {
-    if (!announced && engine.views().deployments().isAnnounced()) {
+    if (!announced && engine.views().isAnnounced()) {
       announced = true;
     }
     return announced;

@@ -5,6 +5,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.DefaultRetries;
 import io.raftoral.workflow.base.LibraryCode;
 import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
@@ -90,9 +91,11 @@ final class RetryUpgradeCheck {
     if (!retries.isComplete()) {
       problems.add(
           subject
-              + "its steps cannot all be inspected. Call withRetry on each at-least-once step"
-              + " (RetryPolicy.NONE keeps the single attempt), and then"
-              + " withDefaultRetriesAccepted() on the WorkflowType");
+              + "its steps cannot all be inspected. Make sure that each at-least-once step states"
+              + " a retry policy (RetryPolicy.NONE keeps the single attempt). Then "
+              + (type.code() instanceof CodeFingerprint.Written
+                  ? "add defaultRetriesAccepted = true to @DistributedWorkflow"
+                  : "call withDefaultRetriesAccepted() on the WorkflowType"));
     }
   }
 

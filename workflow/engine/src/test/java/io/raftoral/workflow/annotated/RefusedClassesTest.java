@@ -304,8 +304,7 @@ class RefusedClassesTest {
   void rejectsValuesThatDoNotRoundTripThroughJson() {
     assertThatThrownBy(() -> Registration.of(BadPayloads.class, true, LintPolicy.DEFAULT))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining(
-            "parameter first of BadPayloads.run, a Forgetful: JSON serialization loses secret")
+        .hasMessageContaining("parameter first of BadPayloads.run: field \"secret\"")
         .hasMessageContaining("component animals, a Animal")
         .message()
         .doesNotContain("Picky", "Instant", "Closed");

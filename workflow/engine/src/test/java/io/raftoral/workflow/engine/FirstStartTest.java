@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.weave.RunOfFormat;
+import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -39,5 +42,21 @@ class FirstStartTest {
     cluster.submit("new", "late", "\"\"");
     cluster.advance(2_000);
     assertThat(cluster.describe(1, "late").result()).isEqualTo("\"defaults true\"");
+  }
+
+  @Test
+  void aNodeWithUnchangedCodeIsNotAnnouncedWhileItsStoredRulesAreOlder() {
+    WorkflowType<String, String> type = Scenarios.type((_, input) -> input);
+    TestCluster cluster = TestCluster.of(1, type.withOldRules(OldRules.EDITION_2));
+    cluster.elect(1);
+    cluster.crash(1);
+    cluster.node(1).registered = List.of(type);
+    cluster.restart(1);
+    cluster.elect(1);
+    cluster.settle();
+    assertThat(cluster.engine(1).views().isAnnounced()).isFalse();
+
+    cluster.announce(1);
+    assertThat(cluster.engine(1).views().isAnnounced()).isTrue();
   }
 }

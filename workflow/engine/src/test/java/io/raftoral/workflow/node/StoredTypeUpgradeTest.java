@@ -14,12 +14,14 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.base.OldRules;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -61,6 +63,19 @@ class StoredTypeUpgradeTest {
     }
   }
 
+  @DistributedWorkflow(name = "mail")
+  static class WithPlainStep {
+    public String run(String to) {
+      return Workflow.context()
+          .sideEffect("send", String.class, _ -> "sent to " + to)
+          .withTimeout(Duration.ofMinutes(1))
+          .call();
+    }
+  }
+
+  @DistributedWorkflow(name = "mail", defaultRetriesAccepted = true)
+  static class Accepted extends WithPlainStep {}
+
   private static final WorkflowType<?, ?> UNSTATED = WorkflowType.of(Unstated.class);
   private static final WorkflowType<?, ?> STORED = UNSTATED.withOldRules(OldRules.EDITION_2);
   private static final WorkflowType<String, String> PLAIN =
@@ -76,6 +91,7 @@ class StoredTypeUpgradeTest {
     return Stream.of(
         WorkflowType.of(Stated.class),
         WorkflowType.of(OptedIn.class),
+        WorkflowType.of(Accepted.class),
         UNSTATED.withDefaultRetriesAccepted(),
         PLAIN.withDefaultRetriesAccepted());
   }
@@ -95,6 +111,8 @@ class StoredTypeUpgradeTest {
     }
     assertThatThrownBy(node("n1", PLAIN)::start)
         .hasMessageContaining("withDefaultRetriesAccepted()");
+    assertThatThrownBy(node("n1", WorkflowType.of(WithPlainStep.class))::start)
+        .hasMessageContaining("defaultRetriesAccepted = true");
   }
 
   @ParameterizedTest(name = "{index}")

@@ -705,6 +705,18 @@ public final class EngineViews {
         .toList();
   }
 
+  /**
+   * Whether this node's announcement has been applied. Its build alone does not show that, because
+   * an upgrade changes the rules of new runs even if the code is the same.
+   */
+  public boolean isAnnounced() {
+    List<TypeVersion> traits = types.traitAnnouncements().toList();
+    return deployments().isAnnounced()
+        && nodes().stream()
+            .anyMatch(
+                node -> node.name().equals(config.node()) && node.types().containsAll(traits));
+  }
+
   /** Returns the members' builds and the completed rollouts. */
   public Deployments deployments() {
     return capabilities.deployments();
