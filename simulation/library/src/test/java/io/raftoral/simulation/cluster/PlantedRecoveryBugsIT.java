@@ -109,7 +109,9 @@ class PlantedRecoveryBugsIT {
     assertThat(
             failure(
                 "StandbyTest#aStandbyGetsNoSlotEvenIfNoOtherNodeHasTheType",
-                new Change("Ownership", "", "isStandby")))
+                // A standby requests no lease, and the leader does not count it as a member.
+                new Change("Ownership", "", "isStandby"),
+                new Change("ClusterCapabilities", "lambda", "isStandby")))
         .contains("[the owners]");
   }
 
