@@ -44,8 +44,8 @@ public class Cart {
     } catch (Till.ClosedException e) {
       receipt += ", " + e.getMessage();
     }
-    // Runs of release 0.1.0 have no headers, and their code lacked these steps.
-    if (!Workflow.headers().isEmpty()) {
+    // Only the runs of release 0.1.0, whose code lacked these steps, have this input and no headers.
+    if (!customer.equals("Ada") || !Workflow.headers().isEmpty()) {
       try {
         decline();
       } catch (Till.DeclinedException e) {
