@@ -272,7 +272,8 @@ public final class OperationsWorkload implements EngineWorkload {
             EngineRequests target = engine.requests();
             if (target.isForOwner(request)
                 ? engine.ownership().owns(target.ownerSlot(request))
-                : engine.status().active()) {
+                : engine.status().active()
+                    || request instanceof Request.Announce && engine.leadership().role().leads()) {
               responses.execute(node, engine, request);
             }
           });
