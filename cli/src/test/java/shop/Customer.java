@@ -19,7 +19,7 @@ public final class Customer {
     List<String> addresses = List.of(args).subList(1, args.length);
     try (RaftoralClient client = RaftoralClient.connect(addresses, Duration.ofMinutes(1))) {
       Shop.open(client, args[0], 0);
-      Shop.picture(client, Origin.CURRENT);
+      Shop.picture(client, args[0], Origin.CURRENT);
       client.clusterStatus();
       for (RunSummary run : client.list(RunFilter.ALL).runs()) {
         client.replicas(run.workflowId());

@@ -66,7 +66,7 @@ public final class Fixture {
     Shop.encrypt(false);
     RaftoralNode node = node(directory);
     Shop.open(node.client(), PREFIXES.getLast(), PAUSE_SECONDS);
-    Files.write(directory.resolve("picture.txt"), Shop.picture(node.client(), Origin.CURRENT));
+    Files.write(directory.resolve("picture.txt"), Shop.picture(node.client(), "", Origin.CURRENT));
     node.client().backup(directory.resolve("state.backup"), false);
     node.kill();
     keepLogInRocksDb(directory.resolve("data"), directory.resolve("data-rocksdb"));

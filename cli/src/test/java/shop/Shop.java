@@ -434,11 +434,14 @@ public final class Shop {
     client.restart(prefix + "again", 2, "request-15");
   }
 
-  /** What clients can see of all runs and schedules, in lines that stay true while runs go on. */
-  public static List<String> picture(RaftoralClient client, Origin origin) {
+  /**
+   * What clients can see of the runs with this ID prefix and of all schedules, in lines that stay
+   * true while runs go on.
+   */
+  public static List<String> picture(RaftoralClient client, String prefix, Origin origin) {
     List<String> lines = new ArrayList<>();
     for (RunSummary run :
-        runs(client, "").sorted((a, b) -> Long.compare(a.run(), b.run())).toList()) {
+        runs(client, prefix).sorted((a, b) -> Long.compare(a.run(), b.run())).toList()) {
       lines.add(
           run.run()
               + " "
@@ -457,7 +460,8 @@ public final class Shop {
           .warnings(run.workflowId(), run.run())
           .forEach(warning -> lines.add(run.run() + " warning " + warning.kind()));
     }
-    for (String id : runs(client, "").map(RunSummary::workflowId).distinct().sorted().toList()) {
+    for (String id :
+        runs(client, prefix).map(RunSummary::workflowId).distinct().sorted().toList()) {
       RunDescription run = client.describe(id);
       lines.add(
           id

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 
 /**
@@ -14,6 +15,9 @@ import org.awaitility.Awaitility;
  * records each unexpected outcome.
  */
 final class BackgroundWorkload implements AutoCloseable {
+  /** Limits the number of runs, because the tests list all of them repeatedly. */
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+
   private final RaftoralClient client;
   private final Semaphore pauseLock = new Semaphore(1);
   private final List<String> faults = new ArrayList<>();
@@ -51,6 +55,7 @@ final class BackgroundWorkload implements AutoCloseable {
 
   private void run() {
     for (int i = 0; !stopped; i++) {
+      LockSupport.parkNanos(INTERVAL.toNanos());
       pauseLock.acquireUninterruptibly();
       String id = "load-" + i;
       try {

@@ -61,7 +61,7 @@ class DataCompatibilityTest {
     Zip.extract(release.fixture(data), root.resolve("data"));
 
     try (RaftoralNode node = builder().start()) {
-      assertThat(Shop.picture(node.client(), new Origin(release.name())))
+      assertThat(Shop.picture(node.client(), "", new Origin(release.name())))
           .containsAll(Files.readAllLines(release.fixture("picture.txt")));
       assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
     }

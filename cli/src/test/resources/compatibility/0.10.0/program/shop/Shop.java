@@ -335,16 +335,16 @@ public final class Shop {
     return ends;
   }
 
-  /** What clients can see of all runs and schedules, in lines that stay true while runs go on. */
-  public static List<String> picture(RaftoralClient client) {
+  /** What clients can see of the runs with this ID prefix and of all schedules, in lines that stay true while runs go on. */
+  public static List<String> picture(RaftoralClient client, String prefix) {
     List<String> lines = new ArrayList<>();
-    for (RunSummary run : runs(client, "").sorted((a, b) -> Long.compare(a.run(), b.run())).toList()) {
+    for (RunSummary run : runs(client, prefix).sorted((a, b) -> Long.compare(a.run(), b.run())).toList()) {
       lines.add(
           run.run() + " " + run.workflowId() + " " + run.type() + " " + run.version() + " " + run.status() + " before "
               + run.successor() + " edition " + client.edition(run.workflowId(), run.run()));
       client.warnings(run.workflowId(), run.run()).forEach(warning -> lines.add(run.run() + " warning " + warning.kind()));
     }
-    for (String id : runs(client, "").map(RunSummary::workflowId).distinct().sorted().toList()) {
+    for (String id : runs(client, prefix).map(RunSummary::workflowId).distinct().sorted().toList()) {
       RunDescription run = client.describe(id);
       lines.add(id + " input " + run.input() + " result " + run.result() + " " + run.failureType() + " " + run.failureMessage());
       lines.add(
