@@ -271,8 +271,6 @@ public final class StartDispatcher implements AutoCloseable {
         return 0;
       }
       throw refused;
-    } catch (UnsupportedOperationException customClient) {
-      return 0;
     }
   }
 

@@ -61,16 +61,12 @@ public interface AnnotatedClasses {
   <W> WorkflowRun<W> find(RaftoralClient client, Class<W> workflow, String id);
 
   /** Checks the arguments and starts a run of a workflow class asynchronously. */
-  default <W> CompletableFuture<WorkflowRun<W>> startAsync(
-      RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input) {
-    throw new UnsupportedOperationException("this provider does not support asynchronous calls");
-  }
+  <W> CompletableFuture<WorkflowRun<W>> startAsync(
+      RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input);
 
   /** Starts a run asynchronously from a reference to its entry method. */
-  default <W, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(
-      RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
-    throw new UnsupportedOperationException("this provider does not support asynchronous calls");
-  }
+  <W, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(
+      RaftoralClient client, Serializable entry, String id, @Nullable Object... input);
 
   /** A handler method expressed in the plain API. */
   interface PlainHandler {

@@ -22,15 +22,11 @@ public interface ChildWorkflow<O extends @Nullable Object> {
    * Sends a signal to the child; see {@link WorkflowContext#signal(String, String, Object)}. Prefer
    * the type-safe {@link Workflow#find}.
    */
-  default void signal(String signal, @Nullable Object value) {
-    throw new UnsupportedOperationException("this handle cannot signal child " + id());
-  }
+  void signal(String signal, @Nullable Object value);
 
   /**
    * Requests cancellation of the child, unless it has ended. Call {@link #result} to wait until it
    * has compensated.
    */
-  default void cancel(String reason) {
-    throw new UnsupportedOperationException("this handle cannot cancel child " + id());
-  }
+  void cancel(String reason);
 }

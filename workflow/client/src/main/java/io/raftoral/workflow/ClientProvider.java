@@ -28,14 +28,10 @@ public interface ClientProvider {
    * Adds a payload store to a client that this provider created. Use the returned client instead of
    * the given one.
    */
-  default RaftoralClient withPayloadStore(RaftoralClient client, PayloadStore store) {
-    throw new UnsupportedOperationException("this provider cannot use " + store);
-  }
+  RaftoralClient withPayloadStore(RaftoralClient client, PayloadStore store);
 
   /** Like {@link #withPayloadStore}, for a codec that may be configured later. */
-  default RaftoralClient withCodec(RaftoralClient client, Supplier<@Nullable ValueCodec> codec) {
-    return client;
-  }
+  RaftoralClient withCodec(RaftoralClient client, Supplier<@Nullable ValueCodec> codec);
 
   /** Marks a failure of the value codec, whose exception class and cause programs can observe. */
   enum CodecFailure {

@@ -60,16 +60,10 @@ public interface ConsoleProvider {
    * @param workerClient serves the tasks of callers with the worker role, and decrypts values even
    *     if {@code client} does not
    */
-  default Console open(
+  Console open(
       ConsoleOptions options,
       RaftoralClient client,
       Home home,
       @Nullable Path accessFile,
-      RaftoralClient workerClient) {
-    if (accessFile != null) {
-      throw new ConfigurationException(
-          "this console cannot enforce an access file: upgrade raftoral-console");
-    }
-    return open(options, client, home);
-  }
+      RaftoralClient workerClient);
 }

@@ -36,9 +36,7 @@ public interface Effect<T extends @Nullable Object> {
    * Declares business failures, such as a declined card. These exceptions and their subclasses are
    * thrown at once, without a retry. They add to those of earlier calls and of the retry policy.
    */
-  default Effect<T> notOn(List<Class<? extends Throwable>> exceptions) {
-    throw new UnsupportedOperationException("this effect cannot declare business failures");
-  }
+  Effect<T> notOn(List<Class<? extends Throwable>> exceptions);
 
   /**
    * Declares exceptions, including their subclasses, that prove that an attempt changed nothing.
@@ -46,9 +44,7 @@ public interface Effect<T extends @Nullable Object> {
    *
    * @see io.raftoral.workflow.annotation.SideEffect#notExecutedOn
    */
-  default Effect<T> notExecutedOn(List<Class<? extends Throwable>> exceptions) {
-    throw new UnsupportedOperationException("this effect cannot declare notExecutedOn");
-  }
+  Effect<T> notExecutedOn(List<Class<? extends Throwable>> exceptions);
 
   /**
    * Declares that the step changes nothing. {@link #call} rejects the combination with {@link
@@ -56,9 +52,7 @@ public interface Effect<T extends @Nullable Object> {
    *
    * @see io.raftoral.workflow.annotation.SideEffect#readOnly
    */
-  default Effect<T> readOnly() {
-    throw new UnsupportedOperationException("this effect cannot be declared read-only");
-  }
+  Effect<T> readOnly();
 
   /**
    * Declares that the service refuses this step's request if it arrives after the step's
@@ -66,9 +60,7 @@ public interface Effect<T extends @Nullable Object> {
    *
    * @see io.raftoral.workflow.annotation.SideEffect#rejectsLateRequests
    */
-  default Effect<T> rejectsLateRequests() {
-    throw new UnsupportedOperationException("this effect cannot declare rejectsLateRequests");
-  }
+  Effect<T> rejectsLateRequests();
 
   /**
    * Makes the step wait for an operator after its last attempt, instead of failing. {@link
@@ -79,9 +71,7 @@ public interface Effect<T extends @Nullable Object> {
    * <p>Failures that the retry policy never retries are still thrown. {@link #call} rejects the
    * combination with {@link #withTotalTimeout}.
    */
-  default Effect<T> thenWait() {
-    throw new UnsupportedOperationException("this effect cannot wait for an operator");
-  }
+  Effect<T> thenWait();
 
   /**
    * Sets the timeout of each attempt. An attempt that exceeds it is interrupted and fails with
@@ -117,9 +107,7 @@ public interface Effect<T extends @Nullable Object> {
    *
    * @param limit how long to wait at most
    */
-  default Effect<T> withCancellationWait(Duration limit) {
-    throw new UnsupportedOperationException("this effect does not support a cancellation wait");
-  }
+  Effect<T> withCancellationWait(Duration limit);
 
   /**
    * Lets a running attempt finish when its workflow or branch is cancelled, instead of interrupting
@@ -131,9 +119,7 @@ public interface Effect<T extends @Nullable Object> {
    * This setting overrides {@link #withCancellationWait}, and you can add or remove it while runs
    * are open.
    */
-  default Effect<T> withFinishOnCancel() {
-    throw new UnsupportedOperationException("this effect cannot finish after a cancellation");
-  }
+  Effect<T> withFinishOnCancel();
 
   /**
    * Sets whether a running attempt {@linkplain #withFinishOnCancel() finishes} after a
@@ -141,9 +127,7 @@ public interface Effect<T extends @Nullable Object> {
    * timeout} and no {@linkplain #withCancellationWait cancellation wait}, unless it is {@linkplain
    * #readOnly read-only}.
    */
-  default Effect<T> withFinishOnCancel(boolean finishes) {
-    throw new UnsupportedOperationException("this effect cannot finish after a cancellation");
-  }
+  Effect<T> withFinishOnCancel(boolean finishes);
 
   /**
    * Sets a verifier that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect
@@ -171,9 +155,7 @@ public interface Effect<T extends @Nullable Object> {
    *
    * @param input any value that Jackson can serialize
    */
-  default Effect<T> withRecordedInput(@Nullable Object input) {
-    return this;
-  }
+  Effect<T> withRecordedInput(@Nullable Object input);
 
   /**
    * Requires a permit from the named queue before the side effect executes; see {@link Queues}. All
@@ -220,10 +202,7 @@ public interface Effect<T extends @Nullable Object> {
    * Requires a permit from a queue, requested with a concurrency key or priority; see {@link
    * #withLimit(String)}.
    */
-  default Effect<T> withLimit(QueueEntry entry) {
-    throw new UnsupportedOperationException(
-        "this effect does not support waiting in queue " + entry.queue());
-  }
+  Effect<T> withLimit(QueueEntry entry);
 
   /**
    * Runs the body on a platform thread instead of a virtual thread. Use this for CPU-bound work and
@@ -233,9 +212,7 @@ public interface Effect<T extends @Nullable Object> {
    * in order. Timeouts start when the body does. The setting is not recorded in the journal, so you
    * can add or remove it while runs are open.
    */
-  default Effect<T> withPlatformThread() {
-    return this;
-  }
+  Effect<T> withPlatformThread();
 
   /**
    * Executes the side effect and returns its result, or replays the outcome recorded in the

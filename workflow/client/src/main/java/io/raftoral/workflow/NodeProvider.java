@@ -16,10 +16,7 @@ public interface NodeProvider {
   RaftoralNode start(NodeSettings settings);
 
   /** Starts a node with a console, which is closed together with the node. */
-  default RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console) {
-    throw new UnsupportedOperationException(
-        "this provider only starts nodes, and cannot close " + console.url());
-  }
+  RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console);
 
   /**
    * Identifies the node whose data directory is restored from a backup.
@@ -32,14 +29,10 @@ public interface NodeProvider {
   Backup restore(Restored node, Path backup);
 
   /** Restores a backup with the hold; see {@link NodeBuilder#restoreAndHold}. */
-  default Backup restoreAndHold(Restored node, Path backup) {
-    throw new UnsupportedOperationException("this provider cannot hold workflows");
-  }
+  Backup restoreAndHold(Restored node, Path backup);
 
   /** Restores a backup under an ID; see {@link NodeBuilder#restoreId}. */
-  default Backup restoreWithId(Restored node, Path backup, String restoreId, boolean hold) {
-    throw new UnsupportedOperationException("this provider does not support restore IDs");
-  }
+  Backup restoreWithId(Restored node, Path backup, String restoreId, boolean hold);
 
   /** Restores a backup for a node that rejoins its cluster; see {@link NodeBuilder#rejoin}. */
   Backup rejoin(Restored node, Path backup);
@@ -75,19 +68,9 @@ public interface NodeProvider {
     }
   }
 
-  /** Replays the runs in a file; see {@link Replayer#replay()}. */
-  default ReplayReport replay(Replay replay) {
-    throw new UnsupportedOperationException("this provider cannot replay " + replay.file());
-  }
-
   /**
    * Replays the runs in a file, except those with these workflow or schedule IDs; see {@link
    * Replayer#exclude}.
    */
-  default ReplayReport replay(Replay replay, Set<String> excluded) {
-    if (!excluded.isEmpty()) {
-      throw new UnsupportedOperationException("this provider cannot exclude runs");
-    }
-    return replay(replay);
-  }
+  ReplayReport replay(Replay replay, Set<String> excluded);
 }

@@ -207,10 +207,8 @@ public interface RaftoralClient extends AutoCloseable {
    * Starts a run <a href="#async">asynchronously</a>; see {@link #start(WorkflowType, String,
    * Object)}. Use {@link #with} for start options.
    */
-  default <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(
-      WorkflowType<I, O> type, String id, I input) {
-    throw new UnsupportedOperationException("this client does not support asynchronous calls");
-  }
+  <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(
+      WorkflowType<I, O> type, String id, I input);
 
   /**
    * Starts a run <a href="#async">asynchronously</a> from an entry method with one parameter and a
@@ -238,24 +236,19 @@ public interface RaftoralClient extends AutoCloseable {
    * @throws RefusedException as {@link #start(WorkflowType, String, Object)} and {@link #update} do
    * @throws UpdateFailedException if the workflow rejected the update or its handler failed
    */
-  default <I, R extends @Nullable Object> R startAndUpdate(
+  <I, R extends @Nullable Object> R startAndUpdate(
       WorkflowType<I, ?> type,
       String id,
       I input,
       String update,
       Class<R> resultClass,
-      @Nullable Object value) {
-    throw new UnsupportedOperationException("this client does not support update-with-start");
-  }
+      @Nullable Object value);
 
   /**
    * Update-with-start for the newest version of the named type, with values as JSON. Methods with
    * several parameters take a JSON array.
    */
-  default String startAndUpdate(
-      String type, String id, String inputJson, String update, String json) {
-    throw new UnsupportedOperationException("this client does not support update-with-start");
-  }
+  String startAndUpdate(String type, String id, String inputJson, String update, String json);
 
   /**
    * Update-with-start from method references: {@code startAndUpdate(Cart::run, id, customer,
@@ -301,9 +294,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param wait how long to wait if there is no assignment after the cursor; may be zero
    */
-  default ChangePage changes(String id, String variable, String cursor, Duration wait) {
-    throw new UnsupportedOperationException("this client does not support watches");
-  }
+  ChangePage changes(String id, String variable, String cursor, Duration wait);
 
   /**
    * Starts a background job, or returns the existing one with this ID. The nodes must have
@@ -326,19 +317,14 @@ public interface RaftoralClient extends AutoCloseable {
    * Example: {@code client.with(StartOptions.DEFAULT.withSignal("add", item)).start(Cart::run,
    * id)}. The two clients share connections, so closing either closes both.
    */
-  default RaftoralClient with(StartOptions options) {
-    throw new UnsupportedOperationException(
-        "this client does not support default start options: " + options);
-  }
+  RaftoralClient with(StartOptions options);
 
   /**
    * Returns a client that refuses unknown JSON fields with {@link
    * RefusedException.Code#BAD_REQUEST} instead of ignoring them. Use it for JSON written by people
    * or other programs. The two clients share connections, so closing either closes both.
    */
-  default RaftoralClient strict() {
-    throw new UnsupportedOperationException("this client does not support strict field checks");
-  }
+  RaftoralClient strict();
 
   /**
    * Returns a client whose requests apply only to one specific run, such as the run that an
@@ -351,10 +337,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param run the run number; see {@link RunSummary#run}
    */
-  default RaftoralClient forRun(long run) {
-    throw new UnsupportedOperationException(
-        "this client does not support targeting a specific run (" + run + ")");
-  }
+  RaftoralClient forRun(long run);
 
   /**
    * Returns a client that attributes its operations on runs to the named user. They are recorded
@@ -364,10 +347,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param somebody the user's name, truncated to 200 characters
    */
-  default RaftoralClient actingFor(String somebody) {
-    throw new UnsupportedOperationException(
-        "this client does not support requests on behalf of " + somebody);
-  }
+  RaftoralClient actingFor(String somebody);
 
   /**
    * Returns a handle to an existing run of a workflow class, without checking that the run exists.
@@ -396,25 +376,19 @@ public interface RaftoralClient extends AutoCloseable {
    *     {@code ID_IN_USE} if the completion already has a different response, {@code RUN_ENDED} or
    *     {@code UNKNOWN_WORKFLOW}
    */
-  default void complete(String token, Object result) {
-    throw new UnsupportedOperationException("this client does not support completions");
-  }
+  void complete(String token, Object result);
 
   /**
    * Delivers the result of a completion as JSON, which must not be {@code null}; see {@link
    * #complete}.
    */
-  default void completeJson(String token, String resultJson) {
-    throw new UnsupportedOperationException("this client does not support completions");
-  }
+  void completeJson(String token, String resultJson);
 
   /**
    * Fails a completion: {@link Completion#await} throws a {@link SideEffectFailedException} with
    * the message. See {@link #complete}.
    */
-  default void fail(String token, String message) {
-    throw new UnsupportedOperationException("this client does not support completions");
-  }
+  void fail(String token, String message);
 
   /**
    * Sends an update to a run and returns the handler's result as JSON.
@@ -448,29 +422,13 @@ public interface RaftoralClient extends AutoCloseable {
    * Requests cancellation of a run idempotently; see {@link #cancel(String, String)}. Repeating the
    * call with the same request ID does not cancel a later run with the same workflow ID.
    */
-  default void cancel(String id, String reason, String requestId) {
-    throw new UnsupportedOperationException(
-        "this client does not support a request ID for the cancellation "
-            + requestId
-            + " of "
-            + id
-            + ": "
-            + reason);
-  }
+  void cancel(String id, String reason, String requestId);
 
   /**
    * Terminates a run immediately, deduplicating by request ID; see {@link #terminate(String,
    * String)}.
    */
-  default void terminate(String id, String reason, String requestId) {
-    throw new UnsupportedOperationException(
-        "this client does not support a request ID for the termination "
-            + requestId
-            + " of "
-            + id
-            + ": "
-            + reason);
-  }
+  void terminate(String id, String reason, String requestId);
 
   /**
    * Retries a failed side effect or task now, with the same operation key. In an open run, this
@@ -507,9 +465,7 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /** Retries a step, deduplicating by request ID; see {@link #retryStep(String, String)}. */
-  default void retryStep(String id, String step, String requestId) {
-    throw new UnsupportedOperationException("this client cannot retry a step of " + id);
-  }
+  void retryStep(String id, String step, String requestId);
 
   /**
    * Gives up on a side effect or task that is in a backoff or {@linkplain Effect#thenWait waits for
@@ -524,9 +480,7 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /** Fails a step, deduplicating by request ID; see {@link #failStep(String, String)}. */
-  default void failStep(String id, String step, String requestId) {
-    throw new UnsupportedOperationException("this client cannot fail a step of " + id);
-  }
+  void failStep(String id, String step, String requestId);
 
   /**
    * Gives a side effect or task its result without running it, for example because someone has done
@@ -553,18 +507,12 @@ public interface RaftoralClient extends AutoCloseable {
    *     its position, such as {@code 1.0.4}. The request is refused if another attempt has started
    *     since. Empty for the only waiting call of this name
    */
-  default String completeStep(
-      String id, String step, String at, @Nullable Object result, String requestId) {
-    throw new UnsupportedOperationException("this client cannot complete a step of " + id);
-  }
+  String completeStep(String id, String step, String at, @Nullable Object result, String requestId);
 
   /**
    * Like {@link #completeStep(String, String, String, Object, String)}, with the result as JSON.
    */
-  default String completeStepJson(
-      String id, String step, String at, String resultJson, String requestId) {
-    throw new UnsupportedOperationException("this client cannot complete a step of " + id);
-  }
+  String completeStepJson(String id, String step, String at, String resultJson, String requestId);
 
   /**
    * Restarts a workflow from a journal position, as a new run with the same ID. This is an operator
@@ -584,19 +532,13 @@ public interface RaftoralClient extends AutoCloseable {
    * Restarts a workflow from a journal position, deduplicating by request ID; see {@link
    * #restart(String, long)}.
    */
-  default void restart(String id, long position, String requestId) {
-    throw new UnsupportedOperationException(
-        "this client does not support a request ID for the restart " + requestId + " of " + id);
-  }
+  void restart(String id, long position, String requestId);
 
   /**
    * Restarts a workflow from a journal position, choosing whether later signals are redelivered or
    * dropped. Calls are deduplicated by request ID. See {@link #restart(String, long)}.
    */
-  default void restart(String id, long position, LaterSignals later, String requestId) {
-    throw new UnsupportedOperationException(
-        "this client cannot choose the signals for the restart " + requestId + " of " + id);
-  }
+  void restart(String id, long position, LaterSignals later, String requestId);
 
   /**
    * Deletes the latest run of a workflow ID with its history, so that the ID can be started again.
@@ -608,9 +550,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @return false if the ID had no run
    * @throws RefusedException as {@link #delete(String, long)} does
    */
-  default boolean delete(String id) {
-    throw new UnsupportedOperationException("this client cannot delete workflow " + id);
-  }
+  boolean delete(String id);
 
   /**
    * Deletes one finished run with its history. Safe to repeat: run numbers are never reused. Waits
@@ -622,10 +562,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @throws RefusedException with code {@code BAD_REQUEST} if the run is open, if its parent is
    *     open, or if the latest run of the ID was restarted from it or took over its children
    */
-  default boolean delete(String id, long run) {
-    throw new UnsupportedOperationException(
-        "this client cannot delete run " + run + " of workflow " + id);
-  }
+  boolean delete(String id, long run);
 
   /**
    * Deletes all runs of a workflow ID, and removes their large values from the {@link PayloadStore}
@@ -637,9 +574,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @throws RefusedException as {@link #delete(String, long)} does, or if another workflow, such as
    *     the parent, still refers to one of the values
    */
-  default void erase(String id) {
-    throw new UnsupportedOperationException("this client cannot erase workflow " + id);
-  }
+  void erase(String id);
 
   /**
    * Returns the position from which to {@linkplain #restart(String, long) restart} a run in order
@@ -685,10 +620,7 @@ public interface RaftoralClient extends AutoCloseable {
   WorkflowHandle<String> handle(String id);
 
   /** Returns a handle to an existing run with a generic result type. */
-  default <O extends @Nullable Object> WorkflowHandle<O> handle(String id, TypeRef<O> result) {
-    throw new UnsupportedOperationException(
-        "this client supports only Class arguments, not " + result);
-  }
+  <O extends @Nullable Object> WorkflowHandle<O> handle(String id, TypeRef<O> result);
 
   /**
    * Returns a run's status and details, reflecting everything acknowledged before the call.
@@ -705,10 +637,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no
    *     longer retained
    */
-  default RunDescription describe(String id, long run) {
-    throw new UnsupportedOperationException(
-        "this client supports only the latest run of " + id + ", not run " + run);
-  }
+  RunDescription describe(String id, long run);
 
   /**
    * Returns the scheduler of a run: {@link Scheduling#COOPERATIVE} or {@link Scheduling#THREADS}.
@@ -717,9 +646,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no
    *     longer retained
    */
-  default Scheduling scheduling(String id, long run) {
-    throw new UnsupportedOperationException("this client cannot read the scheduler of " + id);
-  }
+  Scheduling scheduling(String id, long run);
 
   /**
    * Returns the edition that a run has recorded. It is 3, unless the run started before the upgrade
@@ -727,9 +654,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param run the run number; see {@link RunSummary#run}
    */
-  default int edition(String id, long run) {
-    throw new UnsupportedOperationException("this client cannot read the edition of " + id);
-  }
+  int edition(String id, long run);
 
   /**
    * Returns the problems that did not fail a run, such as unhandled messages, oldest first.
@@ -738,9 +663,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no
    *     longer retained
    */
-  default List<RunWarning> warnings(String id, long run) {
-    throw new UnsupportedOperationException("this client cannot read the warnings of " + id);
-  }
+  List<RunWarning> warnings(String id, long run);
 
   /**
    * Returns a page of the runs that match a filter, reflecting everything acknowledged before the
@@ -756,9 +679,7 @@ public interface RaftoralClient extends AutoCloseable {
    * background on first use, with about 80 bytes of memory per run. Conditions on variables or
    * stuck runs require a scan, which stops after one second and returns the matches so far.
    */
-  default RunMatches search(RunSearch search) {
-    throw new UnsupportedOperationException("this client cannot search for " + search);
-  }
+  RunMatches search(RunSearch search);
 
   /**
    * Returns the steps that are being retried or wait for an operator, grouped by workflow type,
@@ -766,22 +687,16 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @throws RefusedException until every member runs release 0.10.0 or later
    */
-  default List<FailingStepGroup> failingSteps() {
-    throw new UnsupportedOperationException("this client cannot list failing steps");
-  }
+  List<FailingStepGroup> failingSteps();
 
   /** Like {@link #failingSteps()}, for the latest run of one workflow. */
-  default List<FailingStepGroup> failingSteps(String id) {
-    throw new UnsupportedOperationException("this client cannot list the failing steps of " + id);
-  }
+  List<FailingStepGroup> failingSteps(String id);
 
   /**
    * Returns the workflow types registered on the serving node, sorted by name, with the messages
    * that their runs accept.
    */
-  default List<TypeDescription> types() {
-    throw new UnsupportedOperationException("this client cannot list workflow types");
-  }
+  List<TypeDescription> types();
 
   /**
    * Returns run counts and recent activity from the serving node, using the same index as {@link
@@ -789,10 +704,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param seconds the length of the period to report, at most {@value RunStatistics#MAX_SECONDS}
    */
-  default RunStatistics statistics(int seconds) {
-    throw new UnsupportedOperationException(
-        "this client does not support statistics for the last " + seconds + " seconds");
-  }
+  RunStatistics statistics(int seconds);
 
   /**
    * Streams all runs that match a filter, fetching pages lazily. A run that starts or ends during
@@ -822,17 +734,12 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param limit 1 to {@value HistoryPage#MAX_PAGE_SIZE}
    */
-  default HistoryPage history(String id, String pageToken, int limit) {
-    return history(id, pageToken);
-  }
+  HistoryPage history(String id, String pageToken, int limit);
 
   /**
    * Like {@link #history(String, String, int)}, and also returns which worker executed each task.
    */
-  default HistoryDetails historyDetails(String id, String pageToken, int limit) {
-    HistoryPage page = history(id, pageToken, limit);
-    return () -> page;
-  }
+  HistoryDetails historyDetails(String id, String pageToken, int limit);
 
   /**
    * Streams a run's entire journal, fetching pages lazily.
@@ -868,9 +775,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no responding node knows the run
    */
-  default List<RunThread> threads(String id) {
-    throw new UnsupportedOperationException("this client cannot show the threads of " + id);
-  }
+  List<RunThread> threads(String id);
 
   /**
    * Replays a run's blocked replicas from the journal, on every node. Operators call this after
@@ -890,24 +795,16 @@ public interface RaftoralClient extends AutoCloseable {
   List<RunReplica> skip(String id);
 
   /** Replays a run's blocked replica on one node; see {@link #retry(String)}. */
-  default List<RunReplica> retry(String id, String node) {
-    throw new UnsupportedOperationException(
-        "this client cannot rebuild the replica of " + id + " on " + node + " only");
-  }
+  List<RunReplica> retry(String id, String node);
 
   /** Stops executing a blocked run's code on one node; see {@link #skip(String)}. */
-  default List<RunReplica> skip(String id, String node) {
-    throw new UnsupportedOperationException(
-        "this client cannot skip the replica of " + id + " on " + node + " only");
-  }
+  List<RunReplica> skip(String id, String node);
 
   /** Returns the API for managing schedules, which start runs on a recurring basis. */
   Schedules schedules();
 
   /** Returns the API for resuming workflows after a restore. */
-  default ClusterRecovery recovery() {
-    throw new UnsupportedOperationException("this client does not support recovery");
-  }
+  ClusterRecovery recovery();
 
   /**
    * Pauses all versions of a workflow type: none of its side effects, tasks or compensations starts
@@ -919,9 +816,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @throws RefusedException with code {@code UNKNOWN_TYPE} if no node has the type
    */
-  default void pauseType(String type) {
-    throw new UnsupportedOperationException("this client cannot pause workflow types");
-  }
+  void pauseType(String type);
 
   /** Resumes a {@linkplain #pauseType paused} workflow type, and starts all its held steps. */
   default void resumeType(String type) {
@@ -936,32 +831,22 @@ public interface RaftoralClient extends AutoCloseable {
    * @param rate how many held steps may start per {@code period}; 0 for unlimited
    * @param period from one millisecond to one day
    */
-  default void resumeType(String type, int rate, Duration period) {
-    throw new UnsupportedOperationException("this client cannot resume workflow types");
-  }
+  void resumeType(String type, int rate, Duration period);
 
   /** Returns the workflow types that are paused or still have held steps, ordered by name. */
-  default List<PausedType> pausedTypes() {
-    return List.of();
-  }
+  List<PausedType> pausedTypes();
 
   /** Returns the API for managing queues, which limit concurrency and start rates. */
-  default Queues queues() {
-    throw new UnsupportedOperationException("this client does not support queues");
-  }
+  Queues queues();
 
   /**
    * Returns a builder for a worker that executes tasks through this client. Close the worker before
    * the client.
    */
-  default Worker.Builder worker() {
-    throw new UnsupportedOperationException("this client cannot run a worker");
-  }
+  Worker.Builder worker();
 
   /** Returns the API for inspecting tasks and workers, and for leasing tasks as JSON. */
-  default Tasks tasks() {
-    throw new UnsupportedOperationException("this client does not support tasks");
-  }
+  Tasks tasks();
 
   /**
    * Writes an online backup of the cluster that contains everything acknowledged before the call.
@@ -1014,9 +899,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @throws RefusedException if the address is in use, or the other voters could not form a
    *     majority
    */
-  default void updateAddress(String name, String address) {
-    throw new UnsupportedOperationException(getClass().getName() + " cannot change addresses");
-  }
+  void updateAddress(String name, String address);
 
   /**
    * Moves workflows and leadership away from a node until {@link #undrainNode}, also across
@@ -1025,22 +908,16 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @throws RefusedException if the node is not a member, or is the last undrained voter
    */
-  default void drainNode(String name) {
-    throw new UnsupportedOperationException(getClass().getName() + " cannot drain nodes");
-  }
+  void drainNode(String name);
 
   /** Lets a {@linkplain #drainNode drained} node take work again. */
-  default void undrainNode(String name) {
-    throw new UnsupportedOperationException(getClass().getName() + " cannot undrain nodes");
-  }
+  void undrainNode(String name);
 
   /**
    * Returns the members that are slow, failing or drained, as the responding node sees them. For
    * nodes that are down, see {@link #clusterStatus()}.
    */
-  default List<ImpairedNode> impairedNodes() {
-    return List.of();
-  }
+  List<ImpairedNode> impairedNodes();
 
   /**
    * Lets a node take work although its {@linkplain ReplayCheck#ENFORCE replay check} has failed.
@@ -1049,9 +926,7 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if the node is not a member
    */
-  default void acceptBuild(String node) {
-    throw new UnsupportedOperationException("this client cannot accept the build of " + node);
-  }
+  void acceptBuild(String node);
 
   /**
    * Stops an {@linkplain NodeBuilder#exporter exporter}, so that retention no longer waits for it.
@@ -1060,18 +935,14 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if the cluster has no such exporter
    */
-  default void detachExporter(String name) {
-    throw new UnsupportedOperationException("this client cannot detach exporter " + name);
-  }
+  void detachExporter(String name);
 
   /**
    * Resumes a detached exporter at the oldest remaining run that it has not exported.
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if the cluster has no such exporter
    */
-  default void attachExporter(String name) {
-    throw new UnsupportedOperationException("this client cannot attach exporter " + name);
-  }
+  void attachExporter(String name);
 
   /**
    * Lets an exporter continue without one finished run, such as a run that its destination rejects.
@@ -1082,9 +953,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @param run the run number
    * @throws RefusedException if the cluster has no such exporter or finished run
    */
-  default void skipExport(String name, String id, long run) {
-    throw new UnsupportedOperationException("this client cannot change exporter " + name);
-  }
+  void skipExport(String name, String id, long run);
 
   /**
    * Returns the status that each node reports for itself. Unresponsive nodes are marked as such.
@@ -1098,9 +967,7 @@ public interface RaftoralClient extends AutoCloseable {
    * @param digests whether each node reads its entire state to compute a fresh digest; if false,
    *     the last digest is reported
    */
-  default ClusterStatus clusterStatus(boolean digests) {
-    return clusterStatus();
-  }
+  ClusterStatus clusterStatus(boolean digests);
 
   @Override
   void close();

@@ -21,9 +21,7 @@ public interface RaftoralNode extends AutoCloseable {
    * Returns the node's health. It takes constant time and computes no counts or digests, so it is
    * suitable for frequent polling. It also works after the node is closed.
    */
-  default NodeHealth health() {
-    throw new UnsupportedOperationException("node " + name() + " does not report its health");
-  }
+  NodeHealth health();
 
   /**
    * Transfers leadership to another node and waits for the transfer to complete. Does nothing if
@@ -34,9 +32,7 @@ public interface RaftoralNode extends AutoCloseable {
    *
    * @throws RefusedException with code {@code UNAVAILABLE} if no other node took over
    */
-  default void transferLeadership() {
-    throw new UnsupportedOperationException("node " + name() + " cannot transfer leadership");
-  }
+  void transferLeadership();
 
   /**
    * Waits for at-most-once side effects in flight on this node to finish, then shuts down like
@@ -48,9 +44,7 @@ public interface RaftoralNode extends AutoCloseable {
    *
    * @param drain the maximum time to wait
    */
-  default void close(Duration drain) {
-    close();
-  }
+  void close(Duration drain);
 
   /**
    * Shuts down gracefully: transfers leadership if possible, persists the state, and releases the

@@ -14,17 +14,13 @@ public interface RunState {
   RunStatus status();
 
   /** Returns the run's headers, sorted by name; see {@link StartOptions#withHeader}. */
-  default Map<String, String> headers() {
-    return Map.of();
-  }
+  Map<String, String> headers();
 
   /**
    * Returns the scheduled time of the run, if a schedule started it; see {@link
    * WorkflowContext#dueTime}.
    */
-  default Optional<Instant> dueTime() {
-    return Optional.empty();
-  }
+  Optional<Instant> dueTime();
 
   /** Returns the run's input, deserialized from JSON as {@code type}. */
   <I extends @Nullable Object> I input(Class<? super I> type);
@@ -33,15 +29,11 @@ public interface RunState {
   <T extends @Nullable Object> T variable(String name, Class<? super T> type, T initial);
 
   /** Returns the run's input as a generic type. */
-  default <I extends @Nullable Object> I input(TypeRef<I> type) {
-    throw new UnsupportedOperationException("this run supports only Class arguments, not " + type);
-  }
+  <I extends @Nullable Object> I input(TypeRef<I> type);
 
   /**
    * Returns the value of a replicated variable of a generic type, or {@code initial} if it was
    * never assigned.
    */
-  default <T extends @Nullable Object> T variable(String name, TypeRef<T> type, T initial) {
-    throw new UnsupportedOperationException("this run supports only Class arguments, not " + type);
-  }
+  <T extends @Nullable Object> T variable(String name, TypeRef<T> type, T initial);
 }

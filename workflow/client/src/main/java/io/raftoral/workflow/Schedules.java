@@ -156,22 +156,16 @@ public interface Schedules {
    * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression is invalid or
    *     never due, or {@code UNKNOWN_TYPE} if the workflow type is not registered
    */
-  default <I> void put(
+  <I> void put(
       String id,
       ScheduleTiming timing,
       WorkflowType<I, ? extends @Nullable Object> type,
       I input,
-      ScheduleOptions options) {
-    throw new UnsupportedOperationException(
-        "schedule \"" + id + "\" cannot be changed: this implementation only creates schedules");
-  }
+      ScheduleOptions options);
 
   /** Creates or updates a schedule from a workflow type name and JSON input. */
-  default void put(
-      String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options) {
-    throw new UnsupportedOperationException(
-        "schedule \"" + id + "\" cannot be changed: this implementation only creates schedules");
-  }
+  void put(
+      String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options);
 
   /**
    * Creates or updates a schedule from a reference to an entry method with no parameters; see
@@ -294,10 +288,7 @@ public interface Schedules {
    * @param revision the revision from a description, or empty to match any revision
    * @return a view that refuses conflicting changes with code {@code ID_IN_USE}
    */
-  default Schedules ifUnchanged(String revision) {
-    throw new UnsupportedOperationException(
-        "this implementation does not support schedule revisions");
-  }
+  Schedules ifUnchanged(String revision);
 
   /** Pauses a schedule. Runs that are already waiting for a previous run to end still start. */
   void pause(String id);
@@ -328,9 +319,7 @@ public interface Schedules {
    * Returns a warning if a backfill from this time includes due times whose runs may have expired,
    * according to the current retention settings.
    */
-  default Optional<String> backfillWarning(String id, Instant from) {
-    return Optional.empty();
-  }
+  Optional<String> backfillWarning(String id, Instant from);
 
   /** Starts a run now, in addition to the scheduled runs. */
   void trigger(String id);
@@ -354,7 +343,5 @@ public interface Schedules {
    * buffered time, or if its previous run or its queue has held it up for an hour. Schedules
    * without warnings are omitted.
    */
-  default Map<String, List<String>> warnings() {
-    return Map.of();
-  }
+  Map<String, List<String>> warnings();
 }

@@ -36,10 +36,8 @@ public interface Watchable {
   }
 
   /** Watches a variable of a generic type; see {@link #watch(String, Class, String)}. */
-  default <T extends @Nullable Object> Stream<Change<T>> watch(
-      String variable, TypeRef<T> type, String cursor) {
-    throw new UnsupportedOperationException("this handle does not support watches");
-  }
+  <T extends @Nullable Object> Stream<Change<T>> watch(
+      String variable, TypeRef<T> type, String cursor);
 
   /**
    * Waits until a variable satisfies a condition, and returns that value. The calling thread tests
@@ -71,8 +69,6 @@ public interface Watchable {
   /**
    * Awaits a value of a generic type; see {@link #awaitValue(String, Class, Predicate, Duration)}.
    */
-  default <T extends @Nullable Object> T awaitValue(
-      String variable, TypeRef<T> type, Predicate<? super T> condition, Duration timeout) {
-    throw new UnsupportedOperationException("this handle does not support watches");
-  }
+  <T extends @Nullable Object> T awaitValue(
+      String variable, TypeRef<T> type, Predicate<? super T> condition, Duration timeout);
 }

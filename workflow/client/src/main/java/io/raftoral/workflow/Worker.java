@@ -57,9 +57,7 @@ public interface Worker extends AutoCloseable {
    * Returns whether the worker has reached a node since it started, for use in a readiness probe.
    * It stays true during a later outage.
    */
-  default boolean hasConnected() {
-    return true;
-  }
+  boolean hasConnected();
 
   /** Returns how many tasks the worker is executing. */
   int running();

@@ -35,10 +35,7 @@ public interface WorkflowCalls<W> {
    * @param requestId the deduplication ID, 1 to 256 bytes, such as the ID of the event being
    *     forwarded
    */
-  default void signal(Entry.NoneVoid<W> signal, String requestId) {
-    throw new UnsupportedOperationException(
-        "this run cannot be sent a signal with request id " + requestId);
-  }
+  void signal(Entry.NoneVoid<W> signal, String requestId);
 
   /**
    * Sends a signal with one argument idempotently: calls with the same request ID deliver it only
@@ -47,11 +44,8 @@ public interface WorkflowCalls<W> {
    * @param requestId the deduplication ID, 1 to 256 bytes, such as the ID of the event being
    *     forwarded
    */
-  default <A extends @Nullable Object> void signal(
-      Entry.OneVoid<W, A> signal, String requestId, A argument) {
-    throw new UnsupportedOperationException(
-        "this run cannot be sent a signal with request id " + requestId);
-  }
+  <A extends @Nullable Object> void signal(
+      Entry.OneVoid<W, A> signal, String requestId, A argument);
 
   /**
    * Calls a {@link io.raftoral.workflow.annotation.Query} method and returns its result, which
@@ -100,188 +94,140 @@ public interface WorkflowCalls<W> {
    * @param requestId the deduplication ID, 1 to 256 bytes
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <R extends @Nullable Object> R update(Entry.None<W, R> update, String requestId) {
-    throw new UnsupportedOperationException(
-        "this run cannot be updated with request id " + requestId);
-  }
+  <R extends @Nullable Object> R update(Entry.None<W, R> update, String requestId);
 
   /**
    * Calls an update that takes an argument, with a request id; see {@link #update(Entry.None,
    * String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.One<W, A, R> update, String requestId, A argument) {
-    throw new UnsupportedOperationException(
-        "this run cannot be updated with request id " + requestId);
-  }
+  <A extends @Nullable Object, R extends @Nullable Object> R update(
+      Entry.One<W, A, R> update, String requestId, A argument);
 
   /**
    * Calls an update that returns nothing, with a request id; see {@link #update(Entry.None,
    * String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default void update(Entry.NoneVoid<W> update, String requestId) {
-    throw new UnsupportedOperationException(
-        "this run cannot be updated with request id " + requestId);
-  }
+  void update(Entry.NoneVoid<W> update, String requestId);
 
   /**
    * Calls an update that takes an argument and returns nothing, with a request id; see {@link
    * #update(Entry.None, String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object> void update(
-      Entry.OneVoid<W, A> update, String requestId, A argument) {
-    throw new UnsupportedOperationException(
-        "this run cannot be updated with request id " + requestId);
-  }
+  <A extends @Nullable Object> void update(
+      Entry.OneVoid<W, A> update, String requestId, A argument);
 
   // Methods with several parameters. Their values travel as a JSON array.
 
   /** Calls a signal that takes two arguments; see {@link #signal(Entry.NoneVoid)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object> void signal(
-      Entry.TwoVoid<W, A, B> signal, A first, B second) {
-    throw new UnsupportedOperationException("this run cannot be called with two arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object> void signal(
+      Entry.TwoVoid<W, A, B> signal, A first, B second);
 
   /**
    * Calls a signal that takes two arguments, with a request id; see {@link #signal(Entry.NoneVoid,
    * String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object> void signal(
-      Entry.TwoVoid<W, A, B> signal, String requestId, A first, B second) {
-    throw new UnsupportedOperationException("this run cannot be called with two arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object> void signal(
+      Entry.TwoVoid<W, A, B> signal, String requestId, A first, B second);
 
   /** Calls a query that takes two arguments; see {@link #query(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
-      R query(Entry.Two<W, A, B, R> query, A first, B second) {
-    throw new UnsupportedOperationException("this run cannot be called with two arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> R query(
+      Entry.Two<W, A, B, R> query, A first, B second);
 
   /** Calls an update that takes two arguments; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
-      R update(Entry.Two<W, A, B, R> update, A first, B second) {
-    throw new UnsupportedOperationException("this run cannot be called with two arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> R update(
+      Entry.Two<W, A, B, R> update, A first, B second);
 
   /**
    * Calls an update that takes two arguments, with a request id; see {@link #update(Entry.None,
    * String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
-      R update(Entry.Two<W, A, B, R> update, String requestId, A first, B second) {
-    throw new UnsupportedOperationException("this run cannot be called with two arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> R update(
+      Entry.Two<W, A, B, R> update, String requestId, A first, B second);
 
   /**
    * Calls an update that takes two arguments and returns nothing; see {@link #update(Entry.None)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object> void update(
-      Entry.TwoVoid<W, A, B> update, A first, B second) {
-    throw new UnsupportedOperationException("this run cannot be called with two arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object> void update(
+      Entry.TwoVoid<W, A, B> update, A first, B second);
 
   /** Calls an update that takes two arguments and returns nothing, with a request id. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object> void update(
-      Entry.TwoVoid<W, A, B> update, String requestId, A first, B second) {
-    throw new UnsupportedOperationException("this run cannot be called with two arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object> void update(
+      Entry.TwoVoid<W, A, B> update, String requestId, A first, B second);
 
   /** Calls a signal that takes three arguments; see {@link #signal(Entry.NoneVoid)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      void signal(Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third) {
-    throw new UnsupportedOperationException("this run cannot be called with three arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void signal(
+      Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third);
 
   /**
    * Calls a signal that takes three arguments, with a request id; see {@link
    * #signal(Entry.NoneVoid, String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      void signal(
-          Entry.ThreeVoid<W, A, B, C> signal, String requestId, A first, B second, C third) {
-    throw new UnsupportedOperationException("this run cannot be called with three arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void signal(
+      Entry.ThreeVoid<W, A, B, C> signal, String requestId, A first, B second, C third);
 
   /** Calls a query that takes three arguments; see {@link #query(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <
+  <
           A extends @Nullable Object,
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
-      R query(Entry.Three<W, A, B, C, R> query, A first, B second, C third) {
-    throw new UnsupportedOperationException("this run cannot be called with three arguments");
-  }
+      R query(Entry.Three<W, A, B, C, R> query, A first, B second, C third);
 
   /** Calls an update that takes three arguments; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <
+  <
           A extends @Nullable Object,
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
-      R update(Entry.Three<W, A, B, C, R> update, A first, B second, C third) {
-    throw new UnsupportedOperationException("this run cannot be called with three arguments");
-  }
+      R update(Entry.Three<W, A, B, C, R> update, A first, B second, C third);
 
   /**
    * Calls an update that takes three arguments, with a request id; see {@link #update(Entry.None,
    * String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <
+  <
           A extends @Nullable Object,
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
-      R update(Entry.Three<W, A, B, C, R> update, String requestId, A first, B second, C third) {
-    throw new UnsupportedOperationException("this run cannot be called with three arguments");
-  }
+      R update(Entry.Three<W, A, B, C, R> update, String requestId, A first, B second, C third);
 
   /**
    * Calls an update that takes three arguments and returns nothing; see {@link
    * #update(Entry.None)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      void update(Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third) {
-    throw new UnsupportedOperationException("this run cannot be called with three arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void update(
+      Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third);
 
   /** Calls an update that takes three arguments and returns nothing, with a request id. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      void update(
-          Entry.ThreeVoid<W, A, B, C> update, String requestId, A first, B second, C third) {
-    throw new UnsupportedOperationException("this run cannot be called with three arguments");
-  }
+  <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void update(
+      Entry.ThreeVoid<W, A, B, C> update, String requestId, A first, B second, C third);
 
   /** Sends a signal asynchronously; see {@link #signal(Entry.OneVoid, String, Object)}. */
-  default <A extends @Nullable Object> CompletableFuture<@Nullable Void> signalAsync(
-      Entry.OneVoid<W, A> signal, String requestId, A argument) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  <A extends @Nullable Object> CompletableFuture<@Nullable Void> signalAsync(
+      Entry.OneVoid<W, A> signal, String requestId, A argument);
 
   /** Calls an update asynchronously; see {@link #update(Entry.One, String, Object)}. */
-  default <A extends @Nullable Object, R extends @Nullable Object> CompletableFuture<R> updateAsync(
-      Entry.One<W, A, R> update, String requestId, A argument) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  <A extends @Nullable Object, R extends @Nullable Object> CompletableFuture<R> updateAsync(
+      Entry.One<W, A, R> update, String requestId, A argument);
 
   /** Calls a query asynchronously; see {@link #query(Entry.None)}. */
-  default <R extends @Nullable Object> CompletableFuture<R> queryAsync(Entry.None<W, R> query) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  <R extends @Nullable Object> CompletableFuture<R> queryAsync(Entry.None<W, R> query);
 }

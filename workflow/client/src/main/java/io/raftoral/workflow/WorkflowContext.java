@@ -42,18 +42,14 @@ public interface WorkflowContext {
    * Returns the run's headers, sorted by name. They are set at the start, or inherited from the
    * parent or the run that this one continues. See {@link StartOptions#withHeader}.
    */
-  default Map<String, String> headers() {
-    return Map.of();
-  }
+  Map<String, String> headers();
 
   /**
    * Returns the scheduled time of this run, or empty if it was not started by a schedule. This is
    * the due time, however late the run actually started, or the time at which {@link
    * Schedules#trigger} was called. It is preserved by continue-as-new.
    */
-  default Optional<Instant> dueTime() {
-    return Optional.empty();
-  }
+  Optional<Instant> dueTime();
 
   /**
    * Declares a replicated variable, whose every assignment is recorded as a checkpoint.
@@ -65,10 +61,7 @@ public interface WorkflowContext {
       String name, Class<? super T> type, T initial);
 
   /** Declares a replicated variable of a generic type, such as {@code List<Item>}. */
-  default <T extends @Nullable Object> ReplicatedVar<T> replicated(
-      String name, TypeRef<T> type, T initial) {
-    throw unsupported(type);
-  }
+  <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, TypeRef<T> type, T initial);
 
   /**
    * Defines a side effect, a call to an external system, which {@link Effect#call()} then executes.
@@ -81,10 +74,8 @@ public interface WorkflowContext {
       String name, Class<? super T> type, EffectBody<T> body);
 
   /** Defines a side effect with a generic result type, such as {@code List<Item>}. */
-  default <T extends @Nullable Object> Effect<T> sideEffect(
-      String name, TypeRef<T> type, EffectBody<T> body) {
-    throw unsupported(type);
-  }
+  <T extends @Nullable Object> Effect<T> sideEffect(
+      String name, TypeRef<T> type, EffectBody<T> body);
 
   /**
    * Defines a task: a side effect whose body runs on a {@link Worker}. {@link Effect#call()} then
@@ -94,15 +85,8 @@ public interface WorkflowContext {
    * <p>The call throws an {@link IllegalStateException} unless the type or the effect has a retry
    * policy.
    */
-  default <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
-      TaskType<I, O> type, I input) {
-    throw new UnsupportedOperationException("this context cannot run " + type);
-  }
-
-  private static UnsupportedOperationException unsupported(TypeRef<?> type) {
-    return new UnsupportedOperationException(
-        "this context supports only Class arguments, not " + type);
-  }
+  <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
+      TaskType<I, O> type, I input);
 
   /** Sleeps on a durable timer, which survives restarts and leader changes. Never wakes early. */
   void sleep(Duration duration);
@@ -160,25 +144,19 @@ public interface WorkflowContext {
   <T> Optional<T> poll(String signal, Class<T> type);
 
   /** Waits for a signal whose value has a generic type; see {@link #receive(String, Class)}. */
-  default <T extends @Nullable Object> T receive(String signal, TypeRef<T> type) {
-    throw unsupported(type);
-  }
+  <T extends @Nullable Object> T receive(String signal, TypeRef<T> type);
 
   /**
    * Waits up to {@code timeout} for a signal whose value has a generic type; see {@link
    * #receive(String, Class, Duration)}.
    */
-  default <T> Optional<T> receive(String signal, TypeRef<T> type, Duration timeout) {
-    throw unsupported(type);
-  }
+  <T> Optional<T> receive(String signal, TypeRef<T> type, Duration timeout);
 
   /**
    * Receives a pending signal whose value has a generic type, without waiting; see {@link
    * #poll(String, Class)}.
    */
-  default <T> Optional<T> poll(String signal, TypeRef<T> type) {
-    throw unsupported(type);
-  }
+  <T> Optional<T> poll(String signal, TypeRef<T> type);
 
   /**
    * Registers a handler for signals with the given name, including those already pending. Handlers
@@ -194,10 +172,7 @@ public interface WorkflowContext {
    * Registers a handler for signals whose value has a generic type; see {@link #onSignal(String,
    * Class, Consumer)}.
    */
-  default <T extends @Nullable Object> void onSignal(
-      String signal, TypeRef<T> type, Consumer<T> handler) {
-    throw unsupported(type);
-  }
+  <T extends @Nullable Object> void onSignal(String signal, TypeRef<T> type, Consumer<T> handler);
 
   /**
    * Registers a handler for updates with the given name. Its return value or exception is sent to
@@ -224,14 +199,12 @@ public interface WorkflowContext {
    * Registers a handler for updates with a generic argument or result type; see {@link
    * #onUpdate(String, Class, Class, Consumer, Function)}.
    */
-  default <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
+  <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
       String update,
       TypeRef<A> argument,
       TypeRef<R> result,
       Consumer<A> validator,
-      Function<A, R> handler) {
-    throw unsupported(argument);
-  }
+      Function<A, R> handler);
 
   /**
    * Creates a completion, whose token lets an external system deliver one result to this run. Every
@@ -245,9 +218,7 @@ public interface WorkflowContext {
   }
 
   /** Creates a completion with a generic result type; see {@link #completion(String, Class)}. */
-  default <T> Completion<T> completion(String name, TypeRef<T> type) {
-    throw new UnsupportedOperationException("this context does not support completion " + name);
-  }
+  <T> Completion<T> completion(String name, TypeRef<T> type);
 
   /**
    * Runs tasks in parallel branches, each on its own thread, and returns their results in order. If
@@ -267,11 +238,7 @@ public interface WorkflowContext {
    * @param atOnce the maximum number of concurrent tasks, at least 1; a new deployment may change
    *     it for open runs
    */
-  default <T extends @Nullable Object> List<T> all(
-      List<? extends Callable<? extends T>> tasks, int atOnce) {
-    throw new UnsupportedOperationException(
-        "this context does not support a branch concurrency of " + atOnce);
-  }
+  <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce);
 
   /**
    * Runs a task once per input, in at most {@code atOnce} concurrent branches; see {@link
@@ -331,10 +298,8 @@ public interface WorkflowContext {
    *
    * @throws RefusedException if the queue does not exist
    */
-  default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
-      WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
-    throw new UnsupportedOperationException("this context does not support queue " + queue.queue());
-  }
+  <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue);
 
   /**
    * Starts a child workflow that waits in a queue, and otherwise behaves as in {@link
@@ -354,15 +319,10 @@ public interface WorkflowContext {
    *     BAD_REQUEST} if the target declares another type for the value, or {@code OVERLOADED} if
    *     its inbox stays full for a minute
    */
-  default void signal(String id, String signal, @Nullable Object value) {
-    throw new UnsupportedOperationException("this context cannot signal workflow " + id);
-  }
+  void signal(String id, String signal, @Nullable Object value);
 
   /** Sends a signal whose value has a generic type; see {@link #signal(String, String, Object)}. */
-  default <T extends @Nullable Object> void signal(
-      String id, String signal, TypeRef<T> type, T value) {
-    throw new UnsupportedOperationException("this context cannot signal workflow " + id);
-  }
+  <T extends @Nullable Object> void signal(String id, String signal, TypeRef<T> type, T value);
 
   /**
    * Requests cancellation of the current run of a workflow ID, without waiting for it to end. Does
@@ -370,9 +330,7 @@ public interface WorkflowContext {
    *
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}
    */
-  default void cancel(String id, String reason) {
-    throw new UnsupportedOperationException("this context cannot cancel workflow " + id);
-  }
+  void cancel(String id, String reason);
 
   /**
    * Returns a handle to a child workflow that this run started or inherited through
@@ -388,9 +346,7 @@ public interface WorkflowContext {
    * Returns a handle to an existing child workflow with a generic result type; see {@link
    * #child(String, Class)}.
    */
-  default <O extends @Nullable Object> ChildWorkflow<O> child(String id, TypeRef<O> resultType) {
-    throw new UnsupportedOperationException("this context does not know child " + id);
-  }
+  <O extends @Nullable Object> ChildWorkflow<O> child(String id, TypeRef<O> resultType);
 
   /**
    * Runs a saga: a sequence of steps that are compensated if it fails. If the steps throw, the run
@@ -406,10 +362,7 @@ public interface WorkflowContext {
    * here and in compensations. A cancellation that arrives meanwhile is thrown by the next step or
    * wait after the block. The call takes no journal position.
    */
-  default <T extends @Nullable Object, E extends Exception> T shielded(Shielded.Call<T, E> code)
-      throws E {
-    return code.call();
-  }
+  <T extends @Nullable Object, E extends Exception> T shielded(Shielded.Call<T, E> code) throws E;
 
   /** Runs cleanup without a result; see {@link #shielded(Shielded.Call)}. */
   default <E extends Exception> void shielded(Shielded.Block<E> code) throws E {
@@ -459,13 +412,7 @@ public interface WorkflowContext {
   /** Ends this run and continues as a new one with the given options. */
   @SuppressWarnings(
       "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
-  default <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
-    if (options.children()) {
-      throw new UnsupportedOperationException(
-          "this context cannot transfer children to the next run");
-    }
-    return continueAsNew(input);
-  }
+  <T> T continueAsNew(@Nullable Object input, ContinueOptions options);
 
   /**
    * Returns which version of a code change this run must execute, so that workflow code can change
@@ -504,9 +451,7 @@ public interface WorkflowContext {
    * for that case must begin with a side effect of another name. An at-most-once side effect that
    * was started at this point, and has no outcome yet, counts as the named one.
    */
-  default boolean nextEffectIs(String name) {
-    throw new UnsupportedOperationException("this context has no journal");
-  }
+  boolean nextEffectIs(String name);
 
   /**
    * Returns the cluster time at which the run's owner reached this call. The value never decreases
@@ -538,10 +483,7 @@ public interface WorkflowContext {
    * Computes a value of a generic type once and records it for replay; see {@link #compute(String,
    * Class, Supplier)}.
    */
-  default <T extends @Nullable Object> T compute(
-      String name, TypeRef<T> type, Supplier<T> computation) {
-    throw unsupported(type);
-  }
+  <T extends @Nullable Object> T compute(String name, TypeRef<T> type, Supplier<T> computation);
 
   /**
    * Waits until all of this run's assignments to replicated variables so far are committed. Shadows
@@ -554,7 +496,5 @@ public interface WorkflowContext {
    * calling handler. Await this condition before continuing as new, which cancels waiting handlers.
    * The answer is recorded, so removing a call needs a version marker.
    */
-  default boolean handlersFinished() {
-    return true;
-  }
+  boolean handlersFinished();
 }

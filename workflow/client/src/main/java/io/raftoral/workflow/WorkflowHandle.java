@@ -20,9 +20,7 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
    * Returns the {@linkplain RunSummary#run number} of the run that the start returned; 0 if this
    * handle did not come from a start.
    */
-  default long startedRun() {
-    return 0;
-  }
+  long startedRun();
 
   /**
    * Waits for the run to end, up to the client's default timeout, and returns its result. A start's
@@ -88,31 +86,20 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
       String query, Class<R> resultClass, @Nullable Object argument);
 
   /** Sends an update with a generic result type; see {@link #update(String, Class, Object)}. */
-  default <R extends @Nullable Object> R update(
-      String update, TypeRef<R> result, @Nullable Object value) {
-    throw new UnsupportedOperationException(
-        "this handle supports only Class arguments, not " + result);
-  }
+  <R extends @Nullable Object> R update(String update, TypeRef<R> result, @Nullable Object value);
 
   /**
    * Sends an idempotent update with a generic result type; see {@link #update(String, String,
    * Class, Object)}.
    */
-  default <R extends @Nullable Object> R update(
-      String update, String requestId, TypeRef<R> result, @Nullable Object value) {
-    throw new UnsupportedOperationException(
-        "this handle supports only Class arguments, not " + result);
-  }
+  <R extends @Nullable Object> R update(
+      String update, String requestId, TypeRef<R> result, @Nullable Object value);
 
   /**
    * Returns the result of a query with a generic result type; see {@link #query(String, Class,
    * Object)}.
    */
-  default <R extends @Nullable Object> R query(
-      String query, TypeRef<R> result, @Nullable Object argument) {
-    throw new UnsupportedOperationException(
-        "this handle supports only Class arguments, not " + result);
-  }
+  <R extends @Nullable Object> R query(String query, TypeRef<R> result, @Nullable Object argument);
 
   /**
    * Requests cancellation of the run. The workflow code receives a {@link
@@ -129,25 +116,13 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
    *
    * @param requestId the deduplication ID, 1 to 256 bytes
    */
-  default void cancel(String reason, String requestId) {
-    throw new UnsupportedOperationException(
-        "this handle does not support a request ID for the cancellation "
-            + requestId
-            + ": "
-            + reason);
-  }
+  void cancel(String reason, String requestId);
 
   /**
    * Terminates the run immediately, deduplicating by request ID in the same way as {@link
    * #cancel(String, String)}.
    */
-  default void terminate(String reason, String requestId) {
-    throw new UnsupportedOperationException(
-        "this handle does not support a request ID for the termination "
-            + requestId
-            + ": "
-            + reason);
-  }
+  void terminate(String reason, String requestId);
 
   /** Returns the run's current status and details. */
   RunDescription describe();
@@ -156,32 +131,24 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
    * Returns a future of {@link #result(Duration)}. The timeout may exceed the client's. {@link
    * RaftoralClient} describes how asynchronous calls behave.
    */
-  default CompletableFuture<O> resultAsync(Duration timeout) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  CompletableFuture<O> resultAsync(Duration timeout);
 
   /**
    * Sends a signal asynchronously; see {@link #signal(String, String, Object)}. The future
    * completes when the signal is committed.
    */
-  default CompletableFuture<@Nullable Void> signalAsync(
-      String signal, String requestId, @Nullable Object value) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  CompletableFuture<@Nullable Void> signalAsync(
+      String signal, String requestId, @Nullable Object value);
 
   /** Sends an update asynchronously; see {@link #update(String, String, Class, Object)}. */
-  default <R extends @Nullable Object> CompletableFuture<R> updateAsync(
-      String update, String requestId, Class<R> resultClass, @Nullable Object value) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  <R extends @Nullable Object> CompletableFuture<R> updateAsync(
+      String update, String requestId, Class<R> resultClass, @Nullable Object value);
 
   /**
    * Queries the run asynchronously; see {@link #query(String, Class, Object)}.
    *
    * @param argument the query's argument, or null for none
    */
-  default <R extends @Nullable Object> CompletableFuture<R> queryAsync(
-      String query, Class<R> resultClass, @Nullable Object argument) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  <R extends @Nullable Object> CompletableFuture<R> queryAsync(
+      String query, Class<R> resultClass, @Nullable Object argument);
 }

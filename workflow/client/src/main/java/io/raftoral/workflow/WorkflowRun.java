@@ -53,16 +53,11 @@ public interface WorkflowRun<W> extends WorkflowCalls<W>, Watchable {
    *
    * @param requestId the deduplication ID, 1 to 256 bytes
    */
-  default void cancel(String reason, String requestId) {
-    throw new UnsupportedOperationException(
-        "this run does not support a request ID for the cancellation " + requestId + ": " + reason);
-  }
+  void cancel(String reason, String requestId);
 
   /** Returns the run's current status and details. */
   RunDescription describe();
 
   /** Returns a future of {@link #result(Duration)}; see {@link WorkflowHandle#resultAsync}. */
-  default <R extends @Nullable Object> CompletableFuture<R> resultAsync(Duration timeout) {
-    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
-  }
+  <R extends @Nullable Object> CompletableFuture<R> resultAsync(Duration timeout);
 }

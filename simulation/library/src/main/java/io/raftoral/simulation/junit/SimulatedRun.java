@@ -37,29 +37,21 @@ public interface SimulatedRun<O extends @Nullable Object> extends Watchable {
    * Sends a signal to the run, and returns once the signal is in the run's inbox. Pass null for a
    * signal without a value.
    */
-  default void signal(String signal, @Nullable Object value) {
-    throw new UnsupportedOperationException("this run does not accept signal " + signal);
-  }
+  void signal(String signal, @Nullable Object value);
 
   /** Sends an update to the run, and returns the update's result. */
-  default <R extends @Nullable Object> R update(
-      String update, Class<R> resultClass, @Nullable Object value) {
-    throw new UnsupportedOperationException("this run does not accept update " + update);
-  }
+  <R extends @Nullable Object> R update(
+      String update, Class<R> resultClass, @Nullable Object value);
 
   /**
    * Returns the result of one of the run's queries, or the value of one of its replicated
    * variables.
    */
-  default <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
-    throw new UnsupportedOperationException("this run does not support query " + query);
-  }
+  <R extends @Nullable Object> R query(String query, Class<R> resultClass);
 
   /**
    * Cancels the run. The workflow code receives an exception at the point where it waits, and may
    * then run compensations.
    */
-  default void cancel(String reason) {
-    throw new UnsupportedOperationException("this run cannot be cancelled: " + reason);
-  }
+  void cancel(String reason);
 }

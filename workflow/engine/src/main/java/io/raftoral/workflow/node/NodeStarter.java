@@ -165,11 +165,6 @@ public final class NodeStarter implements NodeProvider {
   }
 
   @Override
-  public ReplayReport replay(Replay replay) {
-    return replay(replay, Set.of());
-  }
-
-  @Override
   public ReplayReport replay(Replay replay, Set<String> excluded) {
     return new FileReplay(replay, excluded).run();
   }
