@@ -188,7 +188,7 @@ public class RunSearchBenchmark {
           case ALL -> RunSearch.ALL;
           case FAILED ->
               RunSearch.ALL
-                  .withFilter(new RunFilter("type-0", null, filter.pageSize(), ""))
+                  .withFilter(RunFilter.ALL.withType("type-0").withPageSize(filter.pageSize()))
                   .withStatuses(Set.of(RunStatus.FAILED));
           case PREFIX -> RunSearch.ALL.withIdPrefix("order-5000");
           case TIME ->
@@ -202,6 +202,13 @@ public class RunSearchBenchmark {
         };
     return engine.views().answer(new Request.Search(search)) instanceof Answer.Matches found
         ? found.page()
-        : new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(false, 0));
+        : new RunMatches(
+            List.of(),
+            "",
+            0,
+            0,
+            new RunMatches.IndexState(false, 0, 0, null),
+            List.of(),
+            List.of());
   }
 }

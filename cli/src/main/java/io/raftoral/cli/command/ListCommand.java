@@ -191,7 +191,10 @@ final class ListCommand implements Callable<Integer> {
     }
     List<VariableCondition> conditions = where.stream().map(ListCommand::condition).toList();
     RunFilter filter =
-        new RunFilter(type, statuses.size() == 1 ? statuses.getFirst() : null, 1, "")
+        RunFilter.ALL
+            .withType(type)
+            .withStatus(statuses.size() == 1 ? statuses.getFirst() : null)
+            .withPageSize(1)
             .withStarted(Times.optional("--since", since), Times.optional("--until", until))
             .withVariables(conditions);
     filter = stuck == null ? filter : filter.withStuckFor(stuck);

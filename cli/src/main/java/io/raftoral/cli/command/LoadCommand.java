@@ -79,7 +79,7 @@ final class LoadCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     LoadGenerator generator = generator();
-    StartOptions options = new StartOptions(runTimeout);
+    StartOptions options = StartOptions.DEFAULT.withTimeout(runTimeout);
     String idPrefix = "load-" + UUID.randomUUID().toString().substring(24) + "-";
     try (JsonLines inputs = new JsonLines(input);
         RaftoralClient cluster = client.connect().with(options)) {

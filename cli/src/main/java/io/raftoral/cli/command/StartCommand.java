@@ -116,7 +116,11 @@ final class StartCommand implements Callable<Integer> {
 
   private StartOptions options() {
     StartOptions options =
-        new StartOptions(runTimeout).withDelay(delay).withIdReuse(idReuse).withHeaders(headers);
+        StartOptions.DEFAULT
+            .withTimeout(runTimeout)
+            .withDelay(delay)
+            .withIdReuse(idReuse)
+            .withHeaders(headers);
     if (requestId == null && (signal != null || update != null || idReuse != IdReuse.NEVER)) {
       // The workflow ID does not deduplicate such a start, so CommandFailures must know this ID.
       requestId = UUID.randomUUID().toString();

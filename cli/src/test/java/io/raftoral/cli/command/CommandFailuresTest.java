@@ -6,6 +6,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowFailedException;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,8 @@ class CommandFailuresTest {
         .isEqualTo(3);
     assertThat(CommandFailures.exitCode(new RequestOutcomeUnknownException("x"))).isEqualTo(4);
     assertThat(
-            CommandFailures.exitCode(new WorkflowFailedException("w", "java.io.IOException", "x")))
+            CommandFailures.exitCode(
+                new WorkflowFailedException("w", RunStatus.FAILED, "java.io.IOException", "x")))
         .isEqualTo(1);
     assertThat(CommandFailures.exitCode(new IllegalStateException("x"))).isEqualTo(1);
   }

@@ -25,11 +25,18 @@ class StatusCommandTest {
         0,
         0,
         -1,
-        List.of());
+        List.of(),
+        null,
+        0,
+        null,
+        0,
+        0,
+        List.of(),
+        null);
   }
 
   private static List<String> differences(NodeStatus... nodes) {
-    return StatusCommand.differences(new ClusterStatus("c", List.of(nodes)));
+    return StatusCommand.differences(new ClusterStatus("c", List.of(nodes), ""));
   }
 
   @Test

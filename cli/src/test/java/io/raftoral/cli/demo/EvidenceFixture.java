@@ -84,11 +84,54 @@ final class EvidenceFixture {
 
   static NodeStatus status(String node, long index, String digest) {
     return new NodeStatus(
-        node, "127.0.0.1:1", true, "follower", 3, "n2", false, index, index, index, digest, 0, 2);
+        node,
+        "127.0.0.1:1",
+        true,
+        "follower",
+        3,
+        "n2",
+        false,
+        index,
+        index,
+        index,
+        digest,
+        0,
+        2,
+        -1,
+        List.of(),
+        null,
+        0,
+        null,
+        0,
+        0,
+        List.of(),
+        null);
   }
 
   static NodeStatus unreachable(String node) {
-    return new NodeStatus(node, "127.0.0.1:1", false, "", 0, null, false, 0, 0, 0, "", 0, 0);
+    return new NodeStatus(
+        node,
+        "127.0.0.1:1",
+        false,
+        "",
+        0,
+        null,
+        false,
+        0,
+        0,
+        0,
+        "",
+        0,
+        0,
+        -1,
+        List.of(),
+        null,
+        0,
+        null,
+        0,
+        0,
+        List.of(),
+        null);
   }
 
   private static long nanos(long ms) {

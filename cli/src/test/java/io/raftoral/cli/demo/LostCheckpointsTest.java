@@ -59,7 +59,24 @@ class LostCheckpointsTest {
 
   private static RunDescription run(long length, Checkpoint... journal) {
     RunSummary summary =
-        new RunSummary("A", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, length);
-    return new RunDescription(summary, "null", null, null, null, Map.of(), List.of(journal), null);
+        new RunSummary("A", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, length, null, 0);
+    return new RunDescription(
+        summary,
+        "null",
+        null,
+        null,
+        null,
+        Map.of(),
+        List.of(journal),
+        null,
+        null,
+        List.of(),
+        Map.of(),
+        0,
+        List.of(),
+        List.of(),
+        "",
+        null,
+        List.of());
   }
 }

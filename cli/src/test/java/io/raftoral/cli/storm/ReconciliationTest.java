@@ -38,7 +38,7 @@ class ReconciliationTest {
   }
 
   private static HistoryEntry entry(long position, String name) {
-    return new HistoryEntry("", position, Instant.EPOCH, "effect", name, "", 1);
+    return new HistoryEntry("", position, Instant.EPOCH, "effect", name, "", 1, "", "");
   }
 
   private Reconciliation result(Errand.Answer answer) {

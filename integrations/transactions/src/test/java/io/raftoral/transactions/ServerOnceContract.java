@@ -7,9 +7,11 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
@@ -69,7 +71,11 @@ abstract class ServerOnceContract extends OnceContract {
             "shop/o-2/1/" + System.nanoTime(),
             1,
             "n1",
-            EffectProgress.NONE);
+            EffectProgress.NONE,
+            "",
+            Map.of(),
+            true,
+            EffectCounts.NONE);
     AtomicInteger runs = new AtomicInteger();
     int outcome =
         transactions.<Integer, RuntimeException>step(

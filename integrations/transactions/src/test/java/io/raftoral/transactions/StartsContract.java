@@ -12,6 +12,7 @@ import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
@@ -469,7 +470,18 @@ abstract class StartsContract {
     for (int run = 0; run < 2; run++) {
       EffectContext effect =
           new EffectContext(
-              "o-1", "ship", 1, "k", "starts/step/1/" + this, 1, "n1", EffectProgress.NONE);
+              "o-1",
+              "ship",
+              1,
+              "k",
+              "starts/step/1/" + this,
+              1,
+              "n1",
+              EffectProgress.NONE,
+              "",
+              Map.of(),
+              true,
+              EffectCounts.NONE);
       transactions.<@Nullable Void, RuntimeException>step(
           effect,
           Void.class,

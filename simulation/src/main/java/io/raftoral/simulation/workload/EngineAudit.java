@@ -70,7 +70,10 @@ final class EngineAudit {
     List<RunSummary> runs = new ArrayList<>();
     String token = "";
     do {
-      RunPage page = engine.views().list(new RunFilter(null, status, PAGE_SIZE, token));
+      RunPage page =
+          engine
+              .views()
+              .list(RunFilter.ALL.withStatus(status).withPageSize(PAGE_SIZE).withPageToken(token));
       runs.addAll(page.runs());
       token = page.nextPageToken();
     } while (!token.isEmpty());

@@ -542,8 +542,10 @@ public final class RandomWorkflows implements EngineWorkload {
         .withSharing(sharing(node))
         .withLeaseMarginMs(LEASE_MARGIN_MS)
         .withLimits(
-            new RunLimits(
-                    RunLimits.DEFAULT.maxPayloadBytes(), 1_000, 1_000, nodeRandom.pick(2, 100))
+            RunLimits.DEFAULT
+                .withMaxJournal(1_000)
+                .withMaxOpenRuns(1_000)
+                .withMaxOutstandingStarts(nodeRandom.pick(2, 100))
                 .withMaxRunMemoryBytes(memory.budgetBytes(generations)))
         .withSleep(sleep(nodeRandom))
         .withFlushBytes(nodeRandom.pick(1L, 500L, 5_000L, 1L << 20))

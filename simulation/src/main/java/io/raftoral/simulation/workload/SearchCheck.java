@@ -55,7 +55,7 @@ final class SearchCheck {
     expect.equal(search, expected.stream().map(run -> run.info.run()).toList(), found);
     expect.equal(
         "the state of the index",
-        new RunMatches.IndexState(true, reference.runs().stored().size()),
+        new RunMatches.IndexState(true, reference.runs().stored().size(), 0, null),
         page.index());
     if (!search.filter().diverged()) {
       expect.equal(List.of("the total", search), (long) expected.size(), page.total());

@@ -27,8 +27,7 @@ class ProgramCheckTest {
 
   private static @Nullable String check(
       String program, RunStatus status, boolean stopped, HistoryEntry... journal) {
-    RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, status, TIME, TIME, journal.length);
+    RunSummary summary = summary(status, journal.length);
     return ProgramCheck.check(
         new Finished(summary, program, List.of(journal)),
         program,
@@ -36,8 +35,16 @@ class ProgramCheckTest {
         new EffectLedger.Seen(Map.of()));
   }
 
+  private static RunSummary summary(RunStatus status, long checkpoints) {
+    return new RunSummary("w1", 1, Program.TYPE, 1, status, TIME, TIME, checkpoints, null, 0);
+  }
+
+  private static HistoryEntry signal(long position, String name, String value) {
+    return new HistoryEntry("", position, TIME, "signal", name, value, 1, "", "");
+  }
+
   private static HistoryEntry entry(long position, String kind, String value) {
-    return new HistoryEntry("", position, TIME, kind, "", value, 1);
+    return new HistoryEntry("", position, TIME, kind, "", value, 1, "", "");
   }
 
   @Test
@@ -45,11 +52,11 @@ class ProgramCheckTest {
     long handled = Program.see(0, "7");
     Finished run =
         new Finished(
-            new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, 5),
+            summary(RunStatus.COMPLETED, 5),
             "S",
             List.of(
-                new HistoryEntry("", 1, TIME, "signal", Program.SIGNAL, "1", 1),
-                new HistoryEntry("", 2, TIME, "signal", Program.NOTE, "7", 1),
+                signal(1, Program.SIGNAL, "1"),
+                signal(2, Program.NOTE, "7"),
                 entry(3, "assign", "" + handled),
                 entry(4, "timer-fired", TIME.toString()),
                 entry(5, "completed", "" + Program.see(handled, "1"))));
@@ -93,11 +100,12 @@ class ProgramCheckTest {
               Set.of("end", "throw").contains(kind) ? "branch-end" : kind,
               kind.equals("signal") ? Program.SIGNAL : "",
               value,
-              1));
+              1,
+              "",
+              ""));
     }
     journal.add(entry(journal.size() + 1L, "terminated", ""));
-    RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.TERMINATED, TIME, TIME, journal.size());
+    RunSummary summary = summary(RunStatus.TERMINATED, journal.size());
 
     String violation =
         ProgramCheck.check(
@@ -131,14 +139,14 @@ class ProgramCheckTest {
     for (int i = 0; i < parts.size(); i++) {
       for (String kind :
           parts.get(i).equals("S") ? List.of("cancel", "branch-end") : List.of("branch-end")) {
-        journal.add(new HistoryEntry("1." + i + ".", journal.size() + 1L, TIME, kind, "", "", 1));
+        journal.add(
+            new HistoryEntry("1." + i + ".", journal.size() + 1L, TIME, kind, "", "", 1, "", ""));
       }
     }
     journal.add(entry(journal.size() + 1L, "join", "all"));
     journal.add(entry(journal.size() + 1L, end, ""));
     RunStatus status = end.equals("failed") ? RunStatus.FAILED : RunStatus.CANCELLED;
-    RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, status, TIME, TIME, journal.size());
+    RunSummary summary = summary(status, journal.size());
     return ProgramCheck.check(
         new Finished(summary, program, journal),
         program,
@@ -171,14 +179,21 @@ class ProgramCheckTest {
               .getOrDefault(kind, TIME.plus(Program.LONG_SLEEP).toString());
       journal.add(
           new HistoryEntry(
-              kind.equals("now") ? branch : "", journal.size() + 1L, TIME, kind, "", value, 1));
+              kind.equals("now") ? branch : "",
+              journal.size() + 1L,
+              TIME,
+              kind,
+              "",
+              value,
+              1,
+              "",
+              ""));
     }
-    journal.add(new HistoryEntry(branch, 8, TIME, "branch-end", "", "null", 1));
+    journal.add(new HistoryEntry(branch, 8, TIME, "branch-end", "", "null", 1, "", ""));
     journal.add(entry(9, "join", "all"));
     journal.add(
         entry(10, "completed", "" + Program.see(handled, "" + Program.see(atFork, "" + length))));
-    RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
+    RunSummary summary = summary(RunStatus.COMPLETED, journal.size());
     return ProgramCheck.check(
         new Finished(summary, "T(j)", journal),
         "T(j)",
@@ -216,7 +231,7 @@ class ProgramCheckTest {
 
   @Test
   void aRunMayTimeOutWhileACancelledBranchIsStillRunning() {
-    HistoryEntry cancel = new HistoryEntry("1.0.", 2, TIME, "cancel", "", "", 1);
+    HistoryEntry cancel = new HistoryEntry("1.0.", 2, TIME, "cancel", "", "", 1, "", "");
     assertThat(
             check(
                 "(m)",
@@ -243,8 +258,7 @@ class ProgramCheckTest {
           entry(2, "timer-fired", "1970-01-01T00:00:01Z"),
       entry(3, "assign", "0"), entry(4, "completed", "0")
     };
-    RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
+    RunSummary summary = summary(RunStatus.COMPLETED, journal.length);
     ExternalInputs inputs =
         new ExternalInputs(false, true, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
@@ -276,13 +290,12 @@ class ProgramCheckTest {
     order.requested("w1", "n2", 9);
     long hashAfterSignal = Program.see(0, "1");
     HistoryEntry[] journal = {
-      new HistoryEntry("", 1, TIME, "signal", Program.NOTE, "1", 1),
+      signal(1, Program.NOTE, "1"),
       entry(2, "assign", "" + hashAfterSignal),
       entry(3, "effect", "java.util.concurrent.TimeoutException: no outcome"),
       entry(4, "completed", "" + Program.see(hashAfterSignal, Program.FAILED))
     };
-    RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
+    RunSummary summary = summary(RunStatus.COMPLETED, journal.length);
     ExternalInputs inputs =
         new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     assertThat(
@@ -317,8 +330,7 @@ class ProgramCheckTest {
       journal.add(entry(received.length + 1, "timer-fired", "1970-01-01T00:00:01Z"));
     }
     journal.add(entry(journal.size() + 1, "completed", "" + hash));
-    RunSummary summary =
-        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
+    RunSummary summary = summary(RunStatus.COMPLETED, journal.size());
     ExternalInputs inputs =
         new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
@@ -340,18 +352,14 @@ class ProgramCheckTest {
         .isNull();
     assertThat(
             checkRunWithOnlySecondRequest(
-                "t",
-                "n",
-                timer,
-                new HistoryEntry("", 2, TIME, "signal", Program.NOTE, "2", 1),
-                entry(3, "assign", hash)))
+                "t", "n", timer, signal(2, Program.NOTE, "2"), entry(3, "assign", hash)))
         .isNull();
     assertThat(
             checkRunWithOnlySecondRequest(
                 "ss",
                 "s",
                 entry(1, "timer-set", "1970-01-01T00:00:10Z"),
-                new HistoryEntry("", 2, TIME, "signal", Program.SIGNAL, "2", 1)))
+                signal(2, Program.SIGNAL, "2")))
         .isNull();
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.workload.EffectLedger.Call;
 import io.raftoral.simulation.workload.QueueCheck.Entry;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,19 @@ class QueueCheckTest {
 
   private static List<Call> callsAt(long... ms) {
     EffectContext effect =
-        new EffectContext("q", "e", 1, "k", "k", 1, "n1", EffectProgress.NONE, "t", Map.of());
+        new EffectContext(
+            "q",
+            "e",
+            1,
+            "k",
+            "k",
+            1,
+            "n1",
+            EffectProgress.NONE,
+            "t",
+            Map.of(),
+            true,
+            EffectCounts.NONE);
     return LongStream.of(ms)
         .mapToObj(
             each -> new Call(effect, 1, 1, new EffectLedger.Place("", 1), 0, each * 1_000_000, 0))

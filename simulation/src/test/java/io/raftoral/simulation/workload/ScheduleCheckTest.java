@@ -54,7 +54,9 @@ class ScheduleCheckTest {
         RunStatus.COMPLETED,
         Instant.ofEpochMilli(fromMs),
         Instant.ofEpochMilli(toMs),
-        3);
+        3,
+        null,
+        0);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.workload.EffectLedger.Call;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.QueueLimits;
 import java.time.Duration;
@@ -20,7 +21,19 @@ class ServiceLoadTest {
 
   private Call call(String id, long ms) {
     EffectContext effect =
-        new EffectContext(id, "e", 1, "k", "k", 1, "n1", EffectProgress.NONE, "t", Map.of());
+        new EffectContext(
+            id,
+            "e",
+            1,
+            "k",
+            "k",
+            1,
+            "n1",
+            EffectProgress.NONE,
+            "t",
+            Map.of(),
+            true,
+            EffectCounts.NONE);
     Call call = new Call(effect, 1, ++runs, new EffectLedger.Place("", 1), 0, ms * 1_000_000, 0);
     service.begins(call);
     return call;

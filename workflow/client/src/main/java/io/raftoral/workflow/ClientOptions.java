@@ -55,34 +55,12 @@ public record ClientOptions(
     }
   }
 
-  /** Creates options without interceptors. */
-  public ClientOptions(
-      List<String> addresses,
-      Duration timeout,
-      String cluster,
-      @Nullable Tls tls,
-      boolean insecure) {
-    this(addresses, timeout, cluster, tls, insecure, List.of(), tls);
-  }
-
-  /** Creates options without a value codec. */
-  public ClientOptions(
-      List<String> addresses,
-      Duration timeout,
-      String cluster,
-      @Nullable Tls tls,
-      boolean insecure,
-      List<ClientInterceptor> interceptors,
-      @Nullable TlsSource certificates) {
-    this(addresses, timeout, cluster, tls, insecure, interceptors, certificates, null);
-  }
-
   /**
    * Returns options for connecting to the given nodes, with the default timeout and no cluster name
    * check.
    */
   public static ClientOptions of(List<String> addresses) {
-    return new ClientOptions(addresses, DEFAULT_TIMEOUT, "", null, false);
+    return new ClientOptions(addresses, DEFAULT_TIMEOUT, "", null, false, List.of(), null, null);
   }
 
   /** Returns a copy with the given request timeout. */

@@ -9,9 +9,4 @@ import java.util.List;
  * @param clusterId the random ID that distinguishes clusters with the same name, as in {@link
  *     EffectContext#operationKey}; empty if the responding node does not know it yet
  */
-public record ClusterStatus(String cluster, List<NodeStatus> nodes, String clusterId) {
-  /** Creates a status with an unknown cluster ID. */
-  public ClusterStatus(String cluster, List<NodeStatus> nodes) {
-    this(cluster, nodes, "");
-  }
-}
+public record ClusterStatus(String cluster, List<NodeStatus> nodes, String clusterId) {}

@@ -42,55 +42,6 @@ public record EffectContext(
     Map<String, String> headers,
     boolean mayHaveBegun,
     EffectCounts counts) {
-  /** Creates a context with {@code mayHaveBegun} set to true and no usage counters. */
-  public EffectContext(
-      String workflowId,
-      String effect,
-      int attempt,
-      String idempotencyKey,
-      String operationKey,
-      long fencingToken,
-      String node,
-      EffectProgress progress,
-      String workflowType,
-      Map<String, String> headers) {
-    this(
-        workflowId,
-        effect,
-        attempt,
-        idempotencyKey,
-        operationKey,
-        fencingToken,
-        node,
-        progress,
-        workflowType,
-        headers,
-        true,
-        EffectCounts.NONE);
-  }
-
-  /** Creates a context with an empty workflow type and no headers, for testing side effects. */
-  public EffectContext(
-      String workflowId,
-      String effect,
-      int attempt,
-      String idempotencyKey,
-      String operationKey,
-      long fencingToken,
-      String node,
-      EffectProgress progress) {
-    this(
-        workflowId,
-        effect,
-        attempt,
-        idempotencyKey,
-        operationKey,
-        fencingToken,
-        node,
-        progress,
-        "",
-        Map.of());
-  }
 
   /** Returns the key by which a service should deduplicate. */
   @Override

@@ -37,18 +37,6 @@ public record HistoryEntry(
   /** The maximum number of characters of a value that {@link #text()} shows. */
   public static final int SHOWN_CHARS = 200;
 
-  /** Creates an entry without a key or input. */
-  public HistoryEntry(
-      String branch,
-      long position,
-      Instant time,
-      String kind,
-      String name,
-      String value,
-      long term) {
-    this(branch, position, time, kind, name, value, term, "", "");
-  }
-
   /** Formats the entry as one human-readable line. */
   public String text() {
     // Drop a failure's stack frames, so that its causes fit in the line.

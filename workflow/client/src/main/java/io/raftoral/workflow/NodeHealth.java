@@ -40,61 +40,6 @@ public record NodeHealth(
     problems = List.copyOf(problems);
   }
 
-  /** Creates a health snapshot of a node that no replay check keeps from taking work. */
-  public NodeHealth(
-      @Nullable String failure,
-      @Nullable String leader,
-      boolean leads,
-      long term,
-      boolean caughtUp,
-      long appliedIndex,
-      long applyLag,
-      long openRuns,
-      long blockedRuns,
-      long stuckRuns,
-      List<NodeProblem> problems) {
-    this(
-        failure,
-        leader,
-        leads,
-        term,
-        caughtUp,
-        appliedIndex,
-        applyLag,
-        openRuns,
-        blockedRuns,
-        stuckRuns,
-        problems,
-        false);
-  }
-
-  /** Creates a health snapshot without problems. */
-  public NodeHealth(
-      @Nullable String failure,
-      @Nullable String leader,
-      boolean leads,
-      long term,
-      boolean caughtUp,
-      long appliedIndex,
-      long applyLag,
-      long openRuns,
-      long blockedRuns,
-      long stuckRuns) {
-    this(
-        failure,
-        leader,
-        leads,
-        term,
-        caughtUp,
-        appliedIndex,
-        applyLag,
-        openRuns,
-        blockedRuns,
-        stuckRuns,
-        List.of(),
-        false);
-  }
-
   /**
    * Returns whether the node is running and has no problem that prevents it from executing
    * workflows. Quorum is not considered.

@@ -53,20 +53,7 @@ public interface NodeProvider {
       @Nullable PayloadStore payloadStore,
       RunLimits limits,
       @Nullable String workflowId,
-      @Nullable Duration timeout) {
-    /** Creates settings without a payload store. */
-    public Replay(
-        Path file,
-        boolean export,
-        List<WorkflowType<?, ?>> types,
-        List<WorkflowInterceptor> interceptors,
-        @Nullable ValueCodec valueCodec,
-        RunLimits limits,
-        @Nullable String workflowId,
-        @Nullable Duration timeout) {
-      this(file, export, types, interceptors, valueCodec, null, limits, workflowId, timeout);
-    }
-  }
+      @Nullable Duration timeout) {}
 
   /**
    * Replays the runs in a file, except those with these workflow or schedule IDs; see {@link

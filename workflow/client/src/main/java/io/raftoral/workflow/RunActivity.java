@@ -55,21 +55,6 @@ public record RunActivity(
   /** The maximum size of {@code reported}, in bytes. */
   public static final int MAX_REPORTED = 4 << 10;
 
-  /** Creates an activity without a progress value. */
-  public RunActivity(
-      String branch,
-      String kind,
-      String name,
-      int attempt,
-      Instant since,
-      @Nullable Instant until,
-      String node,
-      @Nullable Instant failingSince,
-      String error,
-      @Nullable Instant reportedAt) {
-    this(branch, kind, name, attempt, since, until, node, failingSince, error, reportedAt, null);
-  }
-
   /** Returns a copy with the given progress value. */
   public RunActivity withReported(@Nullable String json) {
     return new RunActivity(

@@ -51,7 +51,9 @@ public record RunFilter(
   public static final int MAX_VARIABLES = 16;
 
   /** A filter that matches all runs, with 100 per page. */
-  public static final RunFilter ALL = new RunFilter(null, null, 100, "");
+  public static final RunFilter ALL =
+      new RunFilter(
+          null, null, null, null, List.of(), 100, "", null, null, false, false, null, null);
 
   /** Copies {@code variables} and validates the ranges. */
   public RunFilter {
@@ -76,68 +78,10 @@ public record RunFilter(
   }
 
   /**
-   * Creates a filter without the {@code newest}, {@code changed} and {@code unchanged} conditions.
-   */
-  public RunFilter(
-      @Nullable String type,
-      @Nullable RunStatus status,
-      @Nullable Instant startedFrom,
-      @Nullable Instant startedBefore,
-      List<VariableCondition> variables,
-      int pageSize,
-      String pageToken,
-      @Nullable Duration stuckFor,
-      @Nullable String workflowId,
-      boolean diverged) {
-    this(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        false,
-        null,
-        null);
-  }
-
-  /** Creates a filter by type, status, start time and variables. */
-  public RunFilter(
-      @Nullable String type,
-      @Nullable RunStatus status,
-      @Nullable Instant startedFrom,
-      @Nullable Instant startedBefore,
-      List<VariableCondition> variables,
-      int pageSize,
-      String pageToken) {
-    this(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        null,
-        null,
-        false);
-  }
-
-  /** Creates a filter by type and status. */
-  public RunFilter(
-      @Nullable String type, @Nullable RunStatus status, int pageSize, String pageToken) {
-    this(type, status, null, null, List.of(), pageSize, pageToken);
-  }
-
-  /**
    * Returns a copy that selects runs of the named workflow type. For a workflow class, the name
-   * defaults to its simple name.
+   * defaults to its simple name. Null selects all types.
    */
-  public RunFilter withType(String name) {
+  public RunFilter withType(@Nullable String name) {
     return new RunFilter(
         name,
         status,
@@ -154,8 +98,8 @@ public record RunFilter(
         unchanged);
   }
 
-  /** Returns a copy that selects runs with the given status. */
-  public RunFilter withStatus(RunStatus wanted) {
+  /** Returns a copy that selects runs with the given status; null for any. */
+  public RunFilter withStatus(@Nullable RunStatus wanted) {
     return new RunFilter(
         type,
         wanted,

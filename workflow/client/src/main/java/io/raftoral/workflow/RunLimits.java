@@ -24,21 +24,14 @@ public record RunLimits(
    * The default limits: 1 MiB per payload, 50,000 journal positions, 1,000,000 open runs, 10,000
    * outstanding starts and the default heap budgets.
    */
-  public static final RunLimits DEFAULT = new RunLimits(1 << 20, 50_000, 1_000_000, 10_000);
-
-  /**
-   * Creates limits with the default budgets: a quarter of the maximum heap for runs, and an eighth
-   * for the search index.
-   */
-  public RunLimits(int maxPayloadBytes, int maxJournal, int maxOpenRuns, int maxOutstandingStarts) {
-    this(
-        maxPayloadBytes,
-        maxJournal,
-        maxOpenRuns,
-        maxOutstandingStarts,
-        Runtime.getRuntime().maxMemory() / 4,
-        Runtime.getRuntime().maxMemory() / 8);
-  }
+  public static final RunLimits DEFAULT =
+      new RunLimits(
+          1 << 20,
+          50_000,
+          1_000_000,
+          10_000,
+          Runtime.getRuntime().maxMemory() / 4,
+          Runtime.getRuntime().maxMemory() / 8);
 
   /** Returns a copy with the given maximum payload size, in bytes. */
   public RunLimits withMaxPayloadBytes(int changed) {

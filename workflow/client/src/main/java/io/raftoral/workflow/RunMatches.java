@@ -48,11 +48,6 @@ public record RunMatches(
     public Match {
       values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     }
-
-    /** Creates a match without a failure or search attributes. */
-    public Match(RunSummary run, String parent) {
-      this(run, parent, "", Map.of());
-    }
   }
 
   /**
@@ -85,24 +80,13 @@ public record RunMatches(
    *     {@code omitted} is 0
    */
   public record IndexState(
-      boolean complete, long runs, long omitted, @Nullable Instant completeSince) {
-    /** Creates the state of an index that is within its budget. */
-    public IndexState(boolean complete, long runs) {
-      this(complete, runs, 0, null);
-    }
-  }
+      boolean complete, long runs, long omitted, @Nullable Instant completeSince) {}
 
   /** Copies {@code matches}. */
   public RunMatches {
     matches = List.copyOf(matches);
     failures = List.copyOf(failures);
     groups = List.copyOf(groups);
-  }
-
-  /** Creates a page without failure counts or groups. */
-  public RunMatches(
-      List<Match> matches, String nextPageToken, long total, long examined, IndexState index) {
-    this(matches, nextPageToken, total, examined, index, List.of(), List.of());
   }
 
   /**

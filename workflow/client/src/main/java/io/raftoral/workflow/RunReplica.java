@@ -7,21 +7,17 @@ import org.jspecify.annotations.Nullable;
  * The state of a run's replica on one node.
  *
  * @param problem what blocks the replica; null if it is not blocked
- * @param threads the run's threads on the node, if {@linkplain RaftoralClient#threads requested}; empty unless the
- *     replica is active
- * @param position the last journal position of the main branch, or the position before which it is blocked; 0 if there
- *     is none or it is not reported
+ * @param threads the run's threads on the node, if {@linkplain RaftoralClient#threads requested};
+ *     empty unless the replica is active
+ * @param position the last journal position of the main branch, or the position before which it is
+ *     blocked; 0 if there is none or it is not reported
  */
-public record RunReplica(String node, State state, @Nullable RunProblem problem, List<RunThread> threads, long position) {
-  /** Creates a replica state without a position. */
-  public RunReplica(String node, State state, @Nullable RunProblem problem, List<RunThread> threads) {
-    this(node, state, problem, threads, 0);
-  }
-
-  /** Creates a replica state without threads or a position. */
-  public RunReplica(String node, State state, @Nullable RunProblem problem) {
-    this(node, state, problem, List.of());
-  }
+public record RunReplica(
+    String node,
+    State state,
+    @Nullable RunProblem problem,
+    List<RunThread> threads,
+    long position) {
 
   /** Copies {@code threads}. */
   public RunReplica {
@@ -33,8 +29,8 @@ public record RunReplica(String node, State state, @Nullable RunProblem problem,
     /** The node did not respond in time. */
     UNREACHABLE,
     /**
-     * The node does not know the run, or runs a later release and reported a state that this release does not
-     * recognize.
+     * The node does not know the run, or runs a later release and reported a state that this
+     * release does not recognize.
      */
     UNKNOWN,
     /** The node owns and executes the run. */
@@ -42,7 +38,8 @@ public record RunReplica(String node, State state, @Nullable RunProblem problem,
     /** The node executes a shadow that follows the owner's journal. */
     SHADOW,
     /**
-     * The node stores the journal without executing the code, because of {@link Standby#COLD} or an operator's skip.
+     * The node stores the journal without executing the code, because of {@link Standby#COLD} or an
+     * operator's skip.
      */
     COLD,
     /** The run is suspended and has no thread on any node. */

@@ -93,18 +93,6 @@ public record RunSearch(
     statuses = Set.copyOf(statuses);
   }
 
-  /** Creates a search without text, failure or due time conditions, and without grouping. */
-  public RunSearch(
-      RunFilter filter,
-      Set<RunStatus> statuses,
-      String idPrefix,
-      @Nullable Instant endedFrom,
-      @Nullable Instant endedBefore,
-      String parent,
-      Order order) {
-    this(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, "", "", null, "");
-  }
-
   /** Returns a copy with the given filter. */
   public RunSearch withFilter(RunFilter changed) {
     return new RunSearch(

@@ -14,7 +14,12 @@ import java.util.List;
  * @param workflows counts by type and status that include only the latest run of each workflow ID
  */
 public record RunStatistics(
-    List<Count> counts, RunMatches.IndexState index, Instant since, Instant from, List<Second> seconds, List<Count> workflows) {
+    List<Count> counts,
+    RunMatches.IndexState index,
+    Instant since,
+    Instant from,
+    List<Second> seconds,
+    List<Count> workflows) {
   /** The maximum period for which a node keeps per-second data, in seconds. */
   public static final int MAX_SECONDS = 3600;
 
@@ -35,11 +40,5 @@ public record RunStatistics(
     counts = List.copyOf(counts);
     seconds = List.copyOf(seconds);
     workflows = List.copyOf(workflows);
-  }
-
-  /** Creates statistics in which {@code workflows} equals {@code counts}. */
-  public RunStatistics(
-      List<Count> counts, RunMatches.IndexState index, Instant since, Instant from, List<Second> seconds) {
-    this(counts, index, since, from, seconds, counts);
   }
 }

@@ -42,39 +42,6 @@ public record ScheduleDescription(
     ended = List.copyOf(ended);
   }
 
-  /** Creates a description without finished runs or a revision. */
-  public ScheduleDescription(
-      String id,
-      String type,
-      String input,
-      ScheduleTiming timing,
-      ScheduleOptions options,
-      Instant created,
-      boolean paused,
-      @Nullable Instant next,
-      @Nullable Instant last,
-      String lastWorkflowId,
-      long started,
-      long skipped,
-      int waiting) {
-    this(
-        id,
-        type,
-        input,
-        timing,
-        options,
-        created,
-        paused,
-        next,
-        last,
-        lastWorkflowId,
-        started,
-        skipped,
-        waiting,
-        List.of(),
-        "");
-  }
-
   /**
    * Returns the next due times, computed with this JVM's time zone rules. The list is empty while
    * the schedule is paused.

@@ -30,7 +30,7 @@ public record ScheduleOptions(
    * one hour.
    */
   public static final ScheduleOptions DEFAULT =
-      new ScheduleOptions(OverlapPolicy.SKIP, Duration.ofHours(1));
+      new ScheduleOptions(OverlapPolicy.SKIP, Duration.ofHours(1), Map.of(), null);
 
   private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
 
@@ -44,16 +44,6 @@ public record ScheduleOptions(
           "a schedule's catch-up window must be at least 1 second, but is " + catchUp);
     }
     headers = headers instanceof HeadersWithExtras ? headers : Headers.checked(headers);
-  }
-
-  /** Creates options without a queue. */
-  public ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<String, String> headers) {
-    this(overlap, catchUp, headers, null);
-  }
-
-  /** Creates options without headers or a queue. */
-  public ScheduleOptions(OverlapPolicy overlap, Duration catchUp) {
-    this(overlap, catchUp, Map.of());
   }
 
   /** Returns a copy with the given overlap policy. */

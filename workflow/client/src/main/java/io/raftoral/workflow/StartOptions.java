@@ -42,7 +42,8 @@ public record StartOptions(
   public static final Duration MAX_DELAY = Duration.ofDays(3653);
 
   /** The default options: no timeout, ID reuse, signal, headers, delay or queue. */
-  public static final StartOptions DEFAULT = new StartOptions(null);
+  public static final StartOptions DEFAULT =
+      new StartOptions(null, IdReuse.NEVER, null, null, Map.of(), Duration.ZERO, null);
 
   /**
    * Validates that {@code timeout} is positive, that {@code delay} is in range and not combined
@@ -64,34 +65,8 @@ public record StartOptions(
     headers = Headers.checked(headers);
   }
 
-  /** Creates options without a queue. */
-  public StartOptions(
-      @Nullable Duration timeout,
-      IdReuse idReuse,
-      @Nullable StartSignal signal,
-      @Nullable String requestId,
-      Map<String, String> headers,
-      Duration delay) {
-    this(timeout, idReuse, signal, requestId, headers, delay, null);
-  }
-
-  /** Creates options without a delay or queue. */
-  public StartOptions(
-      @Nullable Duration timeout,
-      IdReuse idReuse,
-      @Nullable StartSignal signal,
-      @Nullable String requestId,
-      Map<String, String> headers) {
-    this(timeout, idReuse, signal, requestId, headers, Duration.ZERO);
-  }
-
-  /** Creates options that set only a timeout, or none if it is null. */
-  public StartOptions(@Nullable Duration timeout) {
-    this(timeout, IdReuse.NEVER, null, null, Map.of());
-  }
-
-  /** Returns a copy with the given run timeout. */
-  public StartOptions withTimeout(Duration changed) {
+  /** Returns a copy with the given run timeout; null for none. */
+  public StartOptions withTimeout(@Nullable Duration changed) {
     return new StartOptions(changed, idReuse, signal, requestId, headers, delay, queue);
   }
 

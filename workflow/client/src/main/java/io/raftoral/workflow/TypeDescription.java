@@ -6,13 +6,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Describes a workflow type registered on the responding node, and the messages that its runs accept.
+ * Describes a workflow type registered on the responding node, and the messages that its runs
+ * accept.
  *
  * @param versions the registered versions, newest first
  * @param input the JSON Schema of the input; empty if unknown
- * @param signals the JSON Schema of each signal that all runs of the newest version handle, by name. Workflows without
- *     annotations declare signals only at runtime, so for them this lists what the node has observed since it started
- * @param updates the JSON Schema of each update's argument, by name, determined in the same way as {@code signals}
+ * @param signals the JSON Schema of each signal that all runs of the newest version handle, by
+ *     name. Workflows without annotations declare signals only at runtime, so for them this lists
+ *     what the node has observed since it started
+ * @param updates the JSON Schema of each update's argument, by name, determined in the same way as
+ *     {@code signals}
  * @param queries the JSON Schema of each query's argument, by name
  * @param searchable the names of the search attributes; see {@link WorkflowType#withSearchable}
  */
@@ -31,16 +34,5 @@ public record TypeDescription(
     updates = Collections.unmodifiableMap(new TreeMap<>(updates));
     queries = Collections.unmodifiableMap(new TreeMap<>(queries));
     searchable = List.copyOf(searchable);
-  }
-
-  /** Creates a description without search attributes. */
-  public TypeDescription(
-      String name,
-      List<Integer> versions,
-      String input,
-      Map<String, String> signals,
-      Map<String, String> updates,
-      Map<String, String> queries) {
-    this(name, versions, input, signals, updates, queries, List.of());
   }
 }

@@ -17,14 +17,6 @@ public final class WorkflowFailedException extends RaftoralException {
   private final RunStatus status;
 
   /**
-   * Creates an exception for a failed run, with the class name and message of the original
-   * exception.
-   */
-  public WorkflowFailedException(String workflow, String failureType, String failureMessage) {
-    this(workflow, RunStatus.FAILED, failureType, failureMessage);
-  }
-
-  /**
    * Creates an exception for a run that ended without a result, with its final status and failure
    * details.
    */

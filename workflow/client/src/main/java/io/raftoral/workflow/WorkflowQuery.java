@@ -23,10 +23,4 @@ public record WorkflowQuery<A extends @Nullable Object, R extends @Nullable Obje
   public WorkflowQuery {
     Names.check("query", name);
   }
-
-  /** Creates a query whose argument and result types are not generic. */
-  public WorkflowQuery(
-      String name, Class<A> argumentClass, Class<R> resultClass, QueryCode<A, R> code) {
-    this(name, argumentClass, resultClass, code, argumentClass, resultClass);
-  }
 }

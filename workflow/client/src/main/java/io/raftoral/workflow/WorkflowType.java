@@ -91,81 +91,6 @@ public record WorkflowType<I, O extends @Nullable Object>(
     }
   }
 
-  /** Creates a type whose runs fail on every exception that leaves their code. */
-  public WorkflowType(
-      String name,
-      int version,
-      Class<I> inputClass,
-      Class<O> resultClass,
-      WorkflowCode<I, O> code,
-      Standby standby,
-      SortedMap<String, WorkflowQuery<?, ?>> queries,
-      Type inputType,
-      Type resultType,
-      String runsOn,
-      List<String> searchable) {
-    this(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        code,
-        standby,
-        queries,
-        inputType,
-        resultType,
-        runsOn,
-        searchable,
-        List.of());
-  }
-
-  /** Creates a type that must be registered on every node and has no search attributes. */
-  public WorkflowType(
-      String name,
-      int version,
-      Class<I> inputClass,
-      Class<O> resultClass,
-      WorkflowCode<I, O> code,
-      Standby standby,
-      SortedMap<String, WorkflowQuery<?, ?>> queries,
-      Type inputType,
-      Type resultType) {
-    this(
-        name,
-        version,
-        inputClass,
-        resultClass,
-        code,
-        standby,
-        queries,
-        inputType,
-        resultType,
-        EVERY_NODE,
-        List.of());
-  }
-
-  /** Creates a type whose input and result types are not generic. */
-  public WorkflowType(
-      String name,
-      int version,
-      Class<I> inputClass,
-      Class<O> resultClass,
-      WorkflowCode<I, O> code,
-      Standby standby,
-      SortedMap<String, WorkflowQuery<?, ?>> queries) {
-    this(name, version, inputClass, resultClass, code, standby, queries, inputClass, resultClass);
-  }
-
-  /** Creates a type with hot standby and no query handlers. */
-  public WorkflowType(
-      String name,
-      int version,
-      Class<I> inputClass,
-      Class<O> resultClass,
-      WorkflowCode<I, O> code) {
-    this(name, version, inputClass, resultClass, code, Standby.HOT, new TreeMap<>());
-  }
-
   /** Defines a workflow type with {@linkplain Standby#HOT hot standby}. */
   public static <I, O extends @Nullable Object> WorkflowType<I, O> of(
       String name,
@@ -173,7 +98,19 @@ public record WorkflowType<I, O extends @Nullable Object>(
       Class<I> inputClass,
       Class<O> resultClass,
       WorkflowCode<I, O> code) {
-    return new WorkflowType<>(name, version, inputClass, resultClass, code);
+    return new WorkflowType<>(
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        Standby.HOT,
+        new TreeMap<>(),
+        inputClass,
+        resultClass,
+        EVERY_NODE,
+        List.of(),
+        List.of());
   }
 
   /** Defines a workflow type with a generic result type, such as {@code List<Item>}. */
@@ -201,7 +138,10 @@ public record WorkflowType<I, O extends @Nullable Object>(
         Standby.HOT,
         new TreeMap<>(),
         input.type(),
-        result.type());
+        result.type(),
+        EVERY_NODE,
+        List.of(),
+        List.of());
   }
 
   /**
@@ -415,7 +355,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
   /** Returns a copy with an additional query handler that takes an argument. */
   public <A extends @Nullable Object, R extends @Nullable Object> WorkflowType<I, O> withQuery(
       String query, Class<A> argument, Class<R> result, QueryCode<A, R> answer) {
-    return with(new WorkflowQuery<>(query, argument, result, answer));
+    return with(new WorkflowQuery<>(query, argument, result, answer, argument, result));
   }
 
   /** Returns a copy with an additional query handler that has a generic argument or result type. */

@@ -21,7 +21,7 @@ class RestartPointTest {
 
   private static HistoryEntry entry(
       String branch, long position, String kind, String name, String value) {
-    return new HistoryEntry(branch, position, Instant.EPOCH, kind, name, value, 1);
+    return new HistoryEntry(branch, position, Instant.EPOCH, kind, name, value, 1, "", "");
   }
 
   private static long of(HistoryEntry... journal) {

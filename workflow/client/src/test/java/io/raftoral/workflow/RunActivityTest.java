@@ -14,7 +14,7 @@ class RunActivityTest {
   private static final Instant TEN_AM = Instant.parse("2026-12-20T10:00:00Z");
 
   private static RunActivity waiting(String kind, String name, @Nullable Instant until) {
-    return new RunActivity("", kind, name, 0, NINE_AM, until, "n2", null, "", null);
+    return new RunActivity("", kind, name, 0, NINE_AM, until, "n2", null, "", null, null);
   }
 
   @Test
@@ -30,6 +30,7 @@ class RunActivityTest {
                     "n2",
                     NINE_AM,
                     "IOException: no",
+                    null,
                     null)
                 .text())
         .isEqualTo(
@@ -46,6 +47,7 @@ class RunActivityTest {
                     "n2",
                     NINE_AM,
                     "IOException: no",
+                    null,
                     null)
                 .text())
         .isEqualTo(
@@ -70,9 +72,9 @@ class RunActivityTest {
   @Test
   void theLongestStuckBranchRepresentsTheRun() {
     RunActivity late =
-        new RunActivity("1.0.", "effect", "late", 1, TEN_AM, null, "n2", null, "", null);
+        new RunActivity("1.0.", "effect", "late", 1, TEN_AM, null, "n2", null, "", null, null);
     RunActivity early =
-        new RunActivity("1.1.", "effect", "early", 1, NINE_AM, null, "n2", null, "", null);
+        new RunActivity("1.1.", "effect", "early", 1, NINE_AM, null, "n2", null, "", null, null);
     RunActivity join = waiting("branches", "", null);
     assertThat(RunActivity.foremost(List.of(join, late, early))).contains(early);
     assertThat(RunActivity.foremost(List.of(join, waiting("signal", "go", null))))
@@ -83,7 +85,7 @@ class RunActivityTest {
   @Test
   void theTextIncludesReportedProgress() {
     RunActivity copies =
-        new RunActivity("", "effect", "copy", 1, NINE_AM, null, "n2", null, "", TEN_AM)
+        new RunActivity("", "effect", "copy", 1, NINE_AM, null, "n2", null, "", TEN_AM, null)
             .withReported("[7]");
     assertThat(copies.text()).endsWith(": [7]");
   }

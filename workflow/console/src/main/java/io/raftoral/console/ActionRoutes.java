@@ -94,7 +94,8 @@ final class ActionRoutes {
     String input = call.value("/input");
     IdReuse again = Objects.requireNonNullElse(start.again(), IdReuse.NEVER);
     StartOptions options =
-        new StartOptions(start.timeoutMs() == null ? null : Duration.ofMillis(start.timeoutMs()))
+        StartOptions.DEFAULT
+            .withTimeout(start.timeoutMs() == null ? null : Duration.ofMillis(start.timeoutMs()))
             .withIdReuse(again);
     Shell shell = Shell.command("workflow start").json("input", input);
     if (start.timeoutMs() != null) {

@@ -179,7 +179,12 @@ final class EventRoutes {
               if (lastSecond == null ? last : second.isAfter(lastSecond)) {
                 RunStatistics one =
                     new RunStatistics(
-                        List.of(), now.index(), now.since(), second, List.of(now.seconds().get(i)));
+                        List.of(),
+                        now.index(),
+                        now.since(),
+                        second,
+                        List.of(now.seconds().get(i)),
+                        List.of());
                 newEvents.add(Json.bytes(ActivityView.of(one, 1)));
                 lastSecond = second;
               }

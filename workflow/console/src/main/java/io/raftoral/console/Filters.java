@@ -118,7 +118,9 @@ record Filters(
   /** Returns the search for the first page. */
   RunSearch search(int pageSize) {
     RunFilter filter =
-        new RunFilter(type, null, pageSize, "")
+        RunFilter.ALL
+            .withType(type)
+            .withPageSize(pageSize)
             .withStarted(startedFrom, startedBefore)
             .withVariables(conditions().stream().map(Filters::condition).toList());
     if (stuckSeconds != null) {
@@ -171,7 +173,8 @@ record Filters(
       return null;
     }
     RunSearch search = search(1);
-    RunFilter group = new RunFilter(type, null, 1, "").withVariables(search.filter().variables());
+    RunFilter group =
+        RunFilter.ALL.withType(type).withPageSize(1).withVariables(search.filter().variables());
     return search.equals(RunSearch.ALL.withFilter(group))
         ? SearchValues.plainText(group.variables().getFirst().json())
         : null;

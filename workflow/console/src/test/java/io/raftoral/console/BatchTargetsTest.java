@@ -231,7 +231,14 @@ class BatchTargetsTest {
             new Class<?>[] {RaftoralClient.class},
             (proxy, method, arguments) -> {
               if (method.getName().equals("search") && affected.test((RunSearch) arguments[0])) {
-                return new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(false, 0));
+                return new RunMatches(
+                    List.of(),
+                    "",
+                    0,
+                    0,
+                    new RunMatches.IndexState(false, 0, 0, null),
+                    List.of(),
+                    List.of());
               }
               try {
                 return method.getName().equals("strict")

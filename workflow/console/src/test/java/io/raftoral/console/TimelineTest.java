@@ -23,7 +23,7 @@ class TimelineTest {
 
   private static HistoryEntry entry(
       String branch, long position, int second, String kind, String name, String value) {
-    return new HistoryEntry(branch, position, at(second), kind, name, value, 1);
+    return new HistoryEntry(branch, position, at(second), kind, name, value, 1, "", "");
   }
 
   private static TimelineView timeline(
@@ -34,7 +34,8 @@ class TimelineTest {
   private static TimelineView searchTimeline(
       String searchText, @Nullable Instant endTime, int limit, HistoryEntry... journal) {
     RunStatus status = endTime == null ? RunStatus.RUNNING : RunStatus.COMPLETED;
-    RunSummary run = new RunSummary("w", 1, "type", 1, status, START, endTime, journal.length);
+    RunSummary run =
+        new RunSummary("w", 1, "type", 1, status, START, endTime, journal.length, null, 0);
     Timeline timeline =
         new Timeline(
             run, journal[0].time().isBefore(START) ? at(-100) : START, at(100), limit, searchText);
@@ -134,7 +135,7 @@ class TimelineTest {
   }
 
   private static HistoryEntry inEpoch(long epoch, String branch, int second) {
-    return new HistoryEntry(branch, 1, at(second), "assign", "state", "1", epoch);
+    return new HistoryEntry(branch, 1, at(second), "assign", "state", "1", epoch, "", "");
   }
 
   @Test

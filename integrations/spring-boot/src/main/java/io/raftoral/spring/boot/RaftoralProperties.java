@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
@@ -90,116 +89,6 @@ public record RaftoralProperties(
     @Nullable LogStoreType logStore,
     @DefaultValue("enforce") ReplayCheck replayCheck) {
 
-  /** Binds the properties. */
-  @ConstructorBinding
-  public RaftoralProperties {}
-
-  /** Creates properties with which the leader owns all workflows. */
-  public RaftoralProperties(
-      boolean enabled,
-      Mode mode,
-      @Nullable String cluster,
-      @Nullable String node,
-      Map<String, String> peers,
-      List<String> join,
-      @Nullable String listen,
-      @Nullable String advertise,
-      @Nullable String console,
-      @Nullable Path dataDir,
-      Ssl ssl,
-      boolean insecure,
-      Duration electionTimeout,
-      Client client,
-      Shutdown shutdown,
-      Workflows workflows,
-      Limits limits,
-      DataSize logSize,
-      @Nullable Duration retention,
-      Health health) {
-    this(
-        enabled,
-        mode,
-        cluster,
-        node,
-        peers,
-        join,
-        listen,
-        advertise,
-        console,
-        dataDir,
-        ssl,
-        insecure,
-        electionTimeout,
-        client,
-        shutdown,
-        workflows,
-        limits,
-        logSize,
-        retention,
-        health,
-        Owners.LEADER,
-        List.of(),
-        null,
-        Map.of());
-  }
-
-  /** Creates properties with the default log store, and without safe mode and retention rules. */
-  public RaftoralProperties(
-      boolean enabled,
-      Mode mode,
-      @Nullable String cluster,
-      @Nullable String node,
-      Map<String, String> peers,
-      List<String> join,
-      @Nullable String listen,
-      @Nullable String advertise,
-      @Nullable String console,
-      @Nullable Path dataDir,
-      Ssl ssl,
-      boolean insecure,
-      Duration electionTimeout,
-      Client client,
-      Shutdown shutdown,
-      Workflows workflows,
-      Limits limits,
-      DataSize logSize,
-      @Nullable Duration retention,
-      Health health,
-      Owners owners,
-      List<String> labels,
-      @Nullable Path encryptionKeys,
-      Map<String, Queue> queues) {
-    this(
-        enabled,
-        mode,
-        cluster,
-        node,
-        peers,
-        join,
-        listen,
-        advertise,
-        console,
-        dataDir,
-        ssl,
-        insecure,
-        electionTimeout,
-        client,
-        shutdown,
-        workflows,
-        limits,
-        logSize,
-        retention,
-        health,
-        owners,
-        labels,
-        encryptionKeys,
-        queues,
-        false,
-        List.of(),
-        null,
-        ReplayCheck.ENFORCE);
-  }
-
   /**
    * The retention period of some finished runs.
    *
@@ -274,22 +163,7 @@ public record RaftoralProperties(
       @DefaultValue("4096") int concurrentRequests,
       @DefaultValue("5000") int clients,
       @Nullable DataSize runMemory,
-      @Nullable DataSize indexMemory) {
-    /** Binds the properties. */
-    @ConstructorBinding
-    public Limits {}
-
-    /** Creates limits with the default memory budgets. */
-    public Limits(
-        DataSize payload,
-        int openRuns,
-        int outstandingStarts,
-        int journal,
-        int concurrentRequests,
-        int clients) {
-      this(payload, openRuns, outstandingStarts, journal, concurrentRequests, clients, null, null);
-    }
-  }
+      @Nullable DataSize indexMemory) {}
 
   /**
    * When the node counts as healthy.

@@ -173,7 +173,8 @@ class HealthTest {
             0,
             0,
             0,
-            List.of(new NodeProblem(kind, severity, "what to do")));
+            List.of(new NodeProblem(kind, severity, "what to do")),
+            false);
     return (RaftoralNode)
         Proxy.newProxyInstance(
             HealthTest.class.getClassLoader(),

@@ -1228,7 +1228,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
     long limitMs = limit == null ? Request.Start.NO_TIMEOUT : TimeUnit.MILLISECONDS.convert(limit);
     // Round up, so that the run never starts early.
     long delayMs = effectiveOptions.delay().plusNanos(999_999).toMillis();
-    boolean plain = effectiveOptions.equals(new StartOptions(limit));
+    boolean plain = effectiveOptions.equals(StartOptions.DEFAULT.withTimeout(limit));
     // Generated once, so that an interceptor's retries share the ID.
     String requestId =
         effectiveOptions.requestId() != null

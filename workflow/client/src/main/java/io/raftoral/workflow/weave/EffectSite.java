@@ -369,7 +369,8 @@ final class EffectSite {
                 backoff,
                 parseDuration("retry maxBackoff", declared.maxBackoff()),
                 List.of(),
-                List.of());
+                List.of(),
+                0);
     return bounded
         .notOn(List.of(declared.notOn()))
         .notExecutedOn(List.of(declared.notExecutedOn()));

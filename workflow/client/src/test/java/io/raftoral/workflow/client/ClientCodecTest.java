@@ -73,7 +73,9 @@ class ClientCodecTest {
           RunStatus.RUNNING,
           Instant.ofEpochMilli(1_700_000_000_123L),
           null,
-          3);
+          3,
+          null,
+          0);
   private static final RunSummary ENDED =
       new RunSummary(
           "o2",
@@ -120,9 +122,38 @@ class ClientCodecTest {
           2,
           1,
           0,
-          List.of("no room"));
+          List.of("no room"),
+          null,
+          0,
+          null,
+          1,
+          0,
+          List.of(),
+          null);
   private static final NodeStatus UNREACHABLE_NODE =
-      new NodeStatus("n2", "127.0.0.1:7102", false, "", 0, null, false, 0, 0, 0, "", 0, 0);
+      new NodeStatus(
+          "n2",
+          "127.0.0.1:7102",
+          false,
+          "",
+          0,
+          null,
+          false,
+          0,
+          0,
+          0,
+          "",
+          0,
+          0,
+          -1,
+          List.of(),
+          null,
+          0,
+          null,
+          0,
+          0,
+          List.of(),
+          null);
 
   private static final Schedule SCHEDULE =
       new Schedule(
@@ -152,7 +183,12 @@ class ClientCodecTest {
         new Request.Describe("id", 7),
         new Request.Diverged("id", 7, DIVERGENCE, "r"),
         new Request.ListRuns(RunFilter.ALL),
-        new Request.ListRuns(new RunFilter("order", RunStatus.FAILED, 1000, "token")),
+        new Request.ListRuns(
+            RunFilter.ALL
+                .withType("order")
+                .withStatus(RunStatus.FAILED)
+                .withPageSize(1000)
+                .withPageToken("token")),
         new Request.ListRuns(
             RunFilter.ALL
                 .withStarted(Instant.ofEpochMilli(5), Instant.ofEpochMilli(7))
@@ -350,7 +386,9 @@ class ClientCodecTest {
             "n2",
             List.of(new RunAction(Instant.ofEpochMilli(5), "signal", "pay", "mia")));
     RunDescription bare =
-        new RunDescription(RUNNING, "null", null, null, null, Map.of(), List.of(), null);
+        new RunDescription(
+            RUNNING, "null", null, null, null, Map.of(), List.of(), null, null, List.of(), Map.of(),
+            0, List.of(), List.of(), "", null, List.of());
     return Stream.of(
         new Answer.Started(1L << 40),
         new Answer.Failed(RunStatus.FAILED, "java.lang.IllegalStateException", "no"),
@@ -362,21 +400,26 @@ class ClientCodecTest {
         new Answer.Listed(new RunPage(List.of(), ""), SearchConditions.FIRST),
         new Answer.History(
             new HistoryPage(
-                List.of(new HistoryEntry("3.1.", 2, Instant.ofEpochMilli(9), "now", "n", "v", 4)),
+                List.of(
+                    new HistoryEntry(
+                        "3.1.", 2, Instant.ofEpochMilli(9), "now", "n", "v", 4, "", "")),
                 "aa")),
         new Answer.Replicas(
             List.of(
-                new RunReplica("n1", RunReplica.State.ASLEEP, null),
+                new RunReplica("n1", RunReplica.State.ASLEEP, null, List.of(), 0),
                 new RunReplica(
                     "n3",
                     RunReplica.State.ACTIVE,
                     null,
-                    List.of(new RunThread(ACTIVITY, List.of("a", "b")))),
+                    List.of(new RunThread(ACTIVITY, List.of("a", "b"))),
+                    0),
                 new RunReplica(
                     "n2",
                     RunReplica.State.BLOCKED,
                     new RunProblem(
-                        RunProblem.Kind.DIVERGED, "m", 3, "e", "a", "l", List.of("s", "t"))))),
+                        RunProblem.Kind.DIVERGED, "m", 3, "e", "a", "l", List.of("s", "t")),
+                    List.of(),
+                    0))),
         new Answer.Queues(
             List.of(
                 new QueueDescription(

@@ -11,6 +11,7 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.wire.Answer;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -41,8 +42,10 @@ class LaterReleaseTest {
             new RunReplica(
                 "n1",
                 RunReplica.State.UNKNOWN,
-                RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, "POISONED: ask a doctor")),
-            new RunReplica("n2", RunReplica.State.ACTIVE, null));
+                RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, "POISONED: ask a doctor"),
+                List.of(),
+                0),
+            new RunReplica("n2", RunReplica.State.ACTIVE, null, List.of(), 0));
   }
 
   @Test

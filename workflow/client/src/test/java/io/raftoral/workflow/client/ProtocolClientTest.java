@@ -44,11 +44,13 @@ class ProtocolClientTest {
   }
 
   private static RunSummary run(int run) {
-    return new RunSummary("w" + run, run, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 0);
+    return new RunSummary(
+        "w" + run, run, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 0, null, 0);
   }
 
   private RunPage list(int pageSize, String token, Duration time) {
-    return ProtocolClient.fullPage(new RunFilter(null, null, pageSize, token), time, this::node);
+    return ProtocolClient.fullPage(
+        RunFilter.ALL.withPageSize(pageSize).withPageToken(token), time, this::node);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.raftoral.proto.Roster;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Worker;
@@ -131,7 +132,18 @@ class WorkerLoopTest {
     private static TaskExecution execution(String id) {
       EffectContext effect =
           new EffectContext(
-              "w", "mail", 1, "i", "o", 1, "n1", EffectProgress.NONE, "order", Map.of());
+              "w",
+              "mail",
+              1,
+              "i",
+              "o",
+              1,
+              "n1",
+              EffectProgress.NONE,
+              "order",
+              Map.of(),
+              true,
+              EffectCounts.NONE);
       return new TaskExecution(id, "null".getBytes(UTF_8), new byte[0], effect, Map.of(), 1024);
     }
 

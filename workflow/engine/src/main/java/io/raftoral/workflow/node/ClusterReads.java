@@ -208,7 +208,7 @@ final class ClusterReads {
             answer instanceof Answer.Replicas one && one.replicas().size() == 1
                 ? one.replicas().getFirst()
                 : null,
-        member -> new RunReplica(member.name(), RunReplica.State.UNREACHABLE, null));
+        member -> new RunReplica(member.name(), RunReplica.State.UNREACHABLE, null, List.of(), 0));
   }
 
   /**
@@ -300,7 +300,28 @@ final class ClusterReads {
 
   private static NodeStatus unreachable(ClusterMember member) {
     return new NodeStatus(
-        member.name(), member.address().toString(), false, "", 0, null, false, 0, 0, 0, "", 0, 0);
+        member.name(),
+        member.address().toString(),
+        false,
+        "",
+        0,
+        null,
+        false,
+        0,
+        0,
+        0,
+        "",
+        0,
+        0,
+        -1,
+        List.of(),
+        null,
+        0,
+        null,
+        0,
+        0,
+        List.of(),
+        null);
   }
 
   /**

@@ -91,6 +91,7 @@ class ActivityTest {
                   "n1",
                   null,
                   "",
+                  null,
                   null));
       assertThat(run.summary().activity()).isEqualTo(run.activities().getFirst());
       assertThat(stuckWorkflowIds(cluster, node, Duration.ofSeconds(60))).containsExactly("w");
@@ -124,6 +125,7 @@ class ActivityTest {
                   "n1",
                   startTime,
                   "java.io.IOException: the bank is closed",
+                  null,
                   null));
     }
     // The effect has been retried since, but the run still counts as stuck.
@@ -270,6 +272,7 @@ class ActivityTest {
                   "",
                   null,
                   "",
+                  null,
                   null));
     }
     cluster.advance(60_000);
@@ -309,7 +312,7 @@ class ActivityTest {
         new ArrayList<>(cluster.engine(2).views().list(RunFilter.ALL).runs());
     expected.removeIf(run -> run.status() != RunStatus.RUNNING);
     List<RunSummary> open = new ArrayList<>();
-    RunFilter filter = new RunFilter(null, RunStatus.RUNNING, 7, "");
+    RunFilter filter = RunFilter.ALL.withStatus(RunStatus.RUNNING).withPageSize(7);
     RunPage page;
     do {
       page = cluster.engine(2).views().list(filter);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RetryLaterException;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -236,7 +238,20 @@ class EffectAttemptsTest {
 
     assertThat(cluster.world.calls()).hasSize(1);
     assertThat(cluster.world.calls().getFirst().context())
-        .isEqualTo(new EffectContext("w", "e", 1, key, key, 1, "n1", EffectProgress.NONE));
+        .isEqualTo(
+            new EffectContext(
+                "w",
+                "e",
+                1,
+                key,
+                key,
+                1,
+                "n1",
+                EffectProgress.NONE,
+                "",
+                Map.of(),
+                true,
+                EffectCounts.NONE));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowFailedException;
@@ -40,7 +41,8 @@ class FailureCausesTest extends Scenarios {
   private static WorkflowFailedException clientException(TestCluster testCluster, int node) {
     Result.Failure failure =
         (Result.Failure) testCluster.engine(node).waits().awaitEnd("w").join().outcome();
-    return failure.explain(new WorkflowFailedException("w", failure.type(), failure.message()));
+    return failure.explain(
+        new WorkflowFailedException("w", RunStatus.FAILED, failure.type(), failure.message()));
   }
 
   private static String history(TestCluster testCluster, int node) {

@@ -325,7 +325,12 @@ class HandlersTest extends Scenarios {
     TestCluster testCluster =
         TestCluster.of(
             3,
-            config -> config.withLimits(new RunLimits(1 << 20, 20, 1000, 1000)),
+            config ->
+                config.withLimits(
+                    RunLimits.DEFAULT
+                        .withMaxJournal(20)
+                        .withMaxOpenRuns(1000)
+                        .withMaxOutstandingStarts(1000)),
             type(
                 (context, input) -> {
                   ReplicatedVar<Integer> count = context.replicated("count", Integer.class, 0);

@@ -244,7 +244,13 @@ class HostileCodeTest {
     TestCluster cluster =
         TestCluster.of(
             1,
-            config -> config.withLimits(new RunLimits(100, 20, 10, 1)),
+            config ->
+                config.withLimits(
+                    RunLimits.DEFAULT
+                        .withMaxPayloadBytes(100)
+                        .withMaxJournal(20)
+                        .withMaxOpenRuns(10)
+                        .withMaxOutstandingStarts(1)),
             WorkflowType.of("w", 1, Wide[].class, String.class, (context, input) -> "done"));
     cluster.elect(1);
     cluster.settle();

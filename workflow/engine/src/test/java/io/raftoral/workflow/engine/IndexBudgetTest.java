@@ -103,7 +103,7 @@ class IndexBudgetTest {
     cluster.settle();
 
     RunMatches all = search(RunSearch.ALL);
-    assertThat(all.index()).isEqualTo(new RunMatches.IndexState(true, 1));
+    assertThat(all.index()).isEqualTo(new RunMatches.IndexState(true, 1, 0, null));
     assertThat(ids(all)).containsExactly("new");
   }
 

@@ -175,7 +175,12 @@ class MisbehaviourTest {
         .hasMessageContaining("has to stay on its own thread");
   }
 
-  private static final RunLimits SMALL_LIMITS = new RunLimits(100, 20, 1000, 1000);
+  private static final RunLimits SMALL_LIMITS =
+      RunLimits.DEFAULT
+          .withMaxPayloadBytes(100)
+          .withMaxJournal(20)
+          .withMaxOpenRuns(1000)
+          .withMaxOutstandingStarts(1000);
 
   @Test
   void aValueThatIsTooLargeIsRefusedAtTheCallOnEveryReplica() {
@@ -321,7 +326,7 @@ class MisbehaviourTest {
                 cluster
                     .engine(1)
                     .views()
-                    .list(new io.raftoral.workflow.RunFilter(null, null, 10, "x")))
+                    .list(io.raftoral.workflow.RunFilter.ALL.withPageToken("x")))
         .hasMessageContaining("not a page token");
   }
 
@@ -361,7 +366,13 @@ class MisbehaviourTest {
     TestCluster cluster =
         TestCluster.of(
             3,
-            config -> config.withLimits(new RunLimits(100, 20, 3, 2)),
+            config ->
+                config.withLimits(
+                    RunLimits.DEFAULT
+                        .withMaxPayloadBytes(100)
+                        .withMaxJournal(20)
+                        .withMaxOpenRuns(3)
+                        .withMaxOutstandingStarts(2)),
             type(
                 (context, input) -> {
                   context.sleep(java.time.Duration.ofSeconds(1));

@@ -450,7 +450,12 @@ class ProgrammingModelTest extends Scenarios {
     TestCluster testCluster =
         TestCluster.of(
             3,
-            config -> config.withLimits(new RunLimits(1 << 20, 20, 1000, 1000)),
+            config ->
+                config.withLimits(
+                    RunLimits.DEFAULT
+                        .withMaxJournal(20)
+                        .withMaxOpenRuns(1000)
+                        .withMaxOutstandingStarts(1000)),
             type(
                 (context, input) -> {
                   Callable<String> assigns =

@@ -33,7 +33,7 @@ import java.util.concurrent.Semaphore;
 public final class QueuesMeasurement {
   private static final int MAX_PENDING_STARTS = 2_000;
   private static final int MEASURED_SECONDS = 10;
-  private static final RunLimits LIMITS = new RunLimits(1 << 20, 50_000, 10_000, 10_000);
+  private static final RunLimits LIMITS = RunLimits.DEFAULT.withMaxOpenRuns(10_000);
 
   /** A minimal workflow that sets a variable and completes. */
   private static final WorkflowType<String, String> ORDER =
@@ -77,7 +77,7 @@ public final class QueuesMeasurement {
     Path directory = Files.createTempDirectory("queues");
     EngineConfig config =
         EngineConfig.of("m", "n1", 1)
-            .withLimits(queueEffects ? new RunLimits(1 << 20, 50_000, 2 * runs, 10_000) : LIMITS)
+            .withLimits(queueEffects ? RunLimits.DEFAULT.withMaxOpenRuns(2 * runs) : LIMITS)
             .withSleep(SUSPEND_EARLY);
     try (RocksStateStore store = RocksStateStore.open(directory);
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {

@@ -652,7 +652,9 @@ class QueuesTest extends Scenarios {
     TestCluster testCluster =
         TestCluster.of(
             3,
-            config -> config.withLimits(new RunLimits(1 << 20, 50_000, 2, 1_000)),
+            config ->
+                config.withLimits(
+                    RunLimits.DEFAULT.withMaxOpenRuns(2).withMaxOutstandingStarts(1_000)),
             type((context, input) -> context.receive("go", String.class)));
     testCluster.elect(1);
     testCluster.settle();

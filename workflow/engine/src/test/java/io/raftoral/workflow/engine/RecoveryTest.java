@@ -295,7 +295,8 @@ class RecoveryTest {
     java.util.List<String> ids = new java.util.ArrayList<>();
     String token = "";
     do {
-      var page = singleNode.engine(1).views().list(new RunFilter(null, null, 10, token));
+      var page =
+          singleNode.engine(1).views().list(RunFilter.ALL.withPageSize(10).withPageToken(token));
       page.runs().forEach(run -> ids.add(run.workflowId()));
       token = page.nextPageToken();
     } while (!token.isEmpty());
@@ -304,11 +305,10 @@ class RecoveryTest {
             singleNode
                 .engine(1)
                 .views()
-                .list(new RunFilter("program", RunStatus.RUNNING, 100, ""))
+                .list(RunFilter.ALL.withType("program").withStatus(RunStatus.RUNNING))
                 .runs())
         .hasSize(5);
-    assertThat(singleNode.engine(1).views().list(new RunFilter("other", null, 100, "")).runs())
-        .isEmpty();
+    assertThat(singleNode.engine(1).views().list(RunFilter.ALL.withType("other")).runs()).isEmpty();
     assertThat(singleNode.engine(1).status().openRuns()).isEqualTo(5);
     assertThat(singleNode.engine(1).status().endedRuns()).isEqualTo(20);
   }

@@ -26,7 +26,7 @@ import java.util.concurrent.Semaphore;
  */
 public final class SleepingRunsMeasurement {
   private static final int MAX_PENDING_STARTS = 2_000;
-  private static final RunLimits LIMITS = new RunLimits(1 << 20, 50_000, 10_000_000, 10_000);
+  private static final RunLimits LIMITS = RunLimits.DEFAULT.withMaxOpenRuns(10_000_000);
 
   private SleepingRunsMeasurement() {}
 

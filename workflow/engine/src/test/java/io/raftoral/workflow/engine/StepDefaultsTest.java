@@ -263,7 +263,7 @@ class StepDefaultsTest {
   @ValueSource(ints = {Format.EIGHTH, Format.NEWEST})
   void aStoredEdition2RunGetsTheDefaultsAndOneKeyIfTheCodeOptsIn(int format) {
     RetryPolicy thrice =
-        new RetryPolicy(3, Duration.ofMinutes(1), Duration.ofMinutes(1), List.of(), List.of());
+        new RetryPolicy(3, Duration.ofMinutes(1), Duration.ofMinutes(1), List.of(), List.of(), 0);
     RacingCluster cluster =
         RacingCluster.running(
             type((context, _) -> step(context).withRetry(thrice).call())

@@ -242,7 +242,7 @@ class ClusterTest {
       List<String> existingIds = IntStream.range(0, 20).mapToObj(i -> "staying " + i).toList();
       existingIds.forEach(id -> clients.getFirst().start(ORDER, id, new Order("x", 1)));
       List<String> listed = new ArrayList<>();
-      RunFilter next = new RunFilter("order", null, 3, "");
+      RunFilter next = RunFilter.ALL.withType("order").withPageSize(3);
       for (int page = 0; page == 0 || !next.pageToken().isEmpty(); page++) {
         // Each page is read from a different node, which must see all writes that the previous
         // node has acknowledged.

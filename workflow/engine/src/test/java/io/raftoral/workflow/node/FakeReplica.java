@@ -40,7 +40,8 @@ final class FakeReplica implements Replica {
 
   /** The result of every search. */
   static final RunMatches NO_MATCHES =
-      new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(true, 0));
+      new RunMatches(
+          List.of(), "", 0, 0, new RunMatches.IndexState(true, 0, 0, null), List.of(), List.of());
 
   volatile RoleChange role = new RoleChange(1, 0, false);
   volatile Supplier<CompletableFuture<Answer>> onStart =
@@ -70,8 +71,13 @@ final class FakeReplica implements Replica {
 
   /** Adds an open run with this ID. */
   void knows(String id) {
-    RunSummary summary = new RunSummary(id, 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 0);
-    runs.put(id, new RunDescription(summary, "1", null, null, null, Map.of(), List.of(), null));
+    RunSummary summary =
+        new RunSummary(id, 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 0, null, 0);
+    runs.put(
+        id,
+        new RunDescription(
+            summary, "1", null, null, null, Map.of(), List.of(), null, null, List.of(), Map.of(), 0,
+            List.of(), List.of(), "", null, List.of()));
   }
 
   /** Returns the future that waiters for this run receive. */
@@ -151,7 +157,7 @@ final class FakeReplica implements Replica {
                   new HistoryPage(
                       List.of(
                           new HistoryEntry(
-                              "", 1, Instant.EPOCH, "now", "", history.pageToken(), 1)),
+                              "", 1, Instant.EPOCH, "now", "", history.pageToken(), 1, "", "")),
                       "next"))
               : Answer.unknown(history.workflowId());
       case Request.ListRuns _ ->
@@ -196,7 +202,9 @@ final class FakeReplica implements Replica {
     return new RunReplica(
         "n1",
         runs.containsKey(asked.workflowId()) ? RunReplica.State.SHADOW : RunReplica.State.UNKNOWN,
-        null);
+        null,
+        List.of(),
+        0);
   }
 
   @Override

@@ -31,7 +31,7 @@ class ReadRelayTest extends RequestServerFixture {
   @Test
   void theClusterStatusComesFromThePeerIfItResponds() throws Exception {
     replica.relay = 2;
-    Answer view = new Answer.Cluster(new ClusterStatus("c", List.of(status("n3"))));
+    Answer view = new Answer.Cluster(new ClusterStatus("c", List.of(status("n3")), ""));
     for (int i = 0; i < 3; i++) {
       others.add(() -> bytes(view));
     }

@@ -47,10 +47,13 @@ class ReadRequestsTest extends RequestServerFixture {
   void aFollowerWithoutAShadowAsksTheLeaderForTheRunsActivity() throws Exception {
     replica.role = FOLLOWS_N2;
     replica.knows("id");
-    RunSummary summary = new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7);
+    RunSummary summary =
+        new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7, null, 0);
     Answer response =
         new Answer.Described(
-            new RunDescription(summary, "1", null, null, null, Map.of(), List.of(), null));
+            new RunDescription(
+                summary, "1", null, null, null, Map.of(), List.of(), null, null, List.of(),
+                Map.of(), 0, List.of(), List.of(), "", null, List.of()));
     others.add(() -> bytes(response));
     assertThat(ask(new Request.Describe("id"), LONG)).isEqualTo(response);
     assertThat(forwarded).singleElement().matches(ClientCodec.Call::forwarded);
@@ -81,10 +84,17 @@ class ReadRequestsTest extends RequestServerFixture {
     replica.role = FOLLOWS_N2;
     Request stuck =
         new Request.Search(RunSearch.ALL.withFilter(RunFilter.ALL.withStuckFor(Duration.ZERO)));
-    RunSummary run = new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7);
+    RunSummary run =
+        new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7, null, 0);
     RunMatches onLeader =
         new RunMatches(
-            List.of(new RunMatches.Match(run, "")), "", 1, 1, new RunMatches.IndexState(true, 1));
+            List.of(new RunMatches.Match(run, "", "", Map.of())),
+            "",
+            1,
+            1,
+            new RunMatches.IndexState(true, 1, 0, null),
+            List.of(),
+            List.of());
     Answer local = new Answer.Matches(FakeReplica.NO_MATCHES);
 
     others.add(() -> bytes(new Answer.Matches(onLeader)));
@@ -249,7 +259,7 @@ class ReadRequestsTest extends RequestServerFixture {
   @Test
   void listingReplicasQueriesEveryNode() throws Exception {
     replica.knows("w");
-    RunReplica asleep = new RunReplica("n2", RunReplica.State.ASLEEP, null);
+    RunReplica asleep = new RunReplica("n2", RunReplica.State.ASLEEP, null, List.of(), 0);
     others.add(() -> bytes(new Answer.Replicas(List.of(asleep))));
     others.add(() -> failed(Reason.UNREACHABLE, false));
 
@@ -258,9 +268,9 @@ class ReadRequestsTest extends RequestServerFixture {
         .isEqualTo(
             new Answer.Replicas(
                 List.of(
-                    new RunReplica("n1", RunReplica.State.SHADOW, null),
+                    new RunReplica("n1", RunReplica.State.SHADOW, null, List.of(), 0),
                     asleep,
-                    new RunReplica("n3", RunReplica.State.UNREACHABLE, null))));
+                    new RunReplica("n3", RunReplica.State.UNREACHABLE, null, List.of(), 0))));
     assertThat(replica.decisions).containsExactly(Decision.RETRY);
     assertThat(forwarded)
         .extracting(ClientCodec.Call::request)

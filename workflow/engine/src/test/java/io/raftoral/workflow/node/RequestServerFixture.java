@@ -117,7 +117,28 @@ abstract class RequestServerFixture {
 
   static NodeStatus status(String name) {
     return new NodeStatus(
-        name, "127.0.0.1:9", true, "follower", 1, "n2", false, 1, 1, 1, "d", 0, 0);
+        name,
+        "127.0.0.1:9",
+        true,
+        "follower",
+        1,
+        "n2",
+        false,
+        1,
+        1,
+        1,
+        "d",
+        0,
+        0,
+        -1,
+        List.of(),
+        null,
+        0,
+        null,
+        0,
+        0,
+        List.of(),
+        null);
   }
 
   static @Nullable Answer awaitQuietly(CountDownLatch latch) {

@@ -690,13 +690,13 @@ public final class RunIndex {
   private IndexState state(RunSearch search) {
     IndexBudget limit = budget;
     if (!complete) {
-      return new IndexState(false, runsRead);
+      return new IndexState(false, runsRead, 0, null);
     }
     int runs = table.liveRows();
     return limit.affects(search)
         ? new IndexState(
             false, runs, Math.max(1, reader.storedRunCount() - runs), limit.completeSince())
-        : new IndexState(true, runs);
+        : new IndexState(true, runs, 0, null);
   }
 
   /**
@@ -779,7 +779,7 @@ public final class RunIndex {
       RunSearch search, MatchLoader loader, boolean loaderFilters, BooleanSupplier isFull) {
     RunInfo parent = search.parent().isEmpty() ? null : reader.info(search.parent());
     if (!search.parent().isEmpty() && parent == null) {
-      return new RunMatches(List.of(), "", 0, 0, state());
+      return new RunMatches(List.of(), "", 0, 0, state(), List.of(), List.of());
     }
     List<Map.Entry<String, JsonMatch>> conditions =
         search.filter().variables().stream()

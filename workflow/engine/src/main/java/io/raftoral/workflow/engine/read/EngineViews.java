@@ -625,7 +625,7 @@ public final class EngineViews {
     Runs runManager = boundRuns();
     RunInfo info = reader.info(id);
     if (info == null) {
-      return new RunReplica(config.node(), RunReplica.State.UNKNOWN, null);
+      return new RunReplica(config.node(), RunReplica.State.UNKNOWN, null, List.of(), 0);
     }
     RunHead head = reader.head(info);
     long position = head.main().next() - 1;

@@ -115,7 +115,8 @@ final class QueueDiagnosis {
         wait.node(),
         null,
         Texts.cut(error, RunActivity.MAX_ERROR),
-        wait.reportedAt());
+        wait.reportedAt(),
+        null);
   }
 
   private static boolean isChild(RunActivity wait) {

@@ -244,7 +244,9 @@ public final class RunFinder {
         page.size() < remaining.size() ? DueCursor.of(page.getLast()).token() : "",
         hasExactTotal ? due.size() : RunMatches.UNKNOWN,
         candidates.size(),
-        index.state());
+        index.state(),
+        List.of(),
+        List.of());
   }
 
   /** Evaluates the conditions that are otherwise left to the index. */
@@ -369,7 +371,7 @@ public final class RunFinder {
       long deadlineMs = info.origin().deadlineMs();
       Instant until =
           deadlineMs == RunInfo.Origin.NO_DEADLINE ? null : Instant.ofEpochMilli(deadlineMs);
-      return List.of(new RunActivity("", "held", "", 0, since, until, "", null, "", null));
+      return List.of(new RunActivity("", "held", "", 0, since, until, "", null, "", null, null));
     }
     return withOverdueCancel(
         diagnosis.annotate(info, head, rawActivities(info, head)), cancelledMs(head));
@@ -401,6 +403,7 @@ public final class RunFinder {
             "",
             null,
             advice,
+            null,
             null);
     return Stream.concat(
             activities.stream().limit(RunDescription.MAX_ACTIVITIES - 1), Stream.of(overdue))
@@ -432,7 +435,7 @@ public final class RunFinder {
     Instant until = head.wakeMs() == RunHead.NEVER ? null : Instant.ofEpochMilli(head.wakeMs());
     return List.of(
         new RunActivity(
-            "", until == null ? "wait" : "timer", "", 0, since, until, "", null, "", null));
+            "", until == null ? "wait" : "timer", "", 0, since, until, "", null, "", null, null));
   }
 
   /**

@@ -125,6 +125,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         services.config().node(),
         null,
         Texts.cut(problem.message(), RunActivity.MAX_ERROR),
+        null,
         null);
   }
 
@@ -235,7 +236,8 @@ public record LiveRun(RunHost host, RunServices services, String node) {
             : kind.equals("child") ? branch.incarnation().handlerGate().describeHeldMessage() : "",
         kind.equals("effect") && reportedMs >= span.sinceMs()
             ? Instant.ofEpochMilli(reportedMs)
-            : null);
+            : null,
+        null);
   }
 
   /**

@@ -231,6 +231,7 @@ public final class Residency implements RunMemory.Resident {
             services.config().node(),
             null,
             "",
+            null,
             null));
     return all;
   }

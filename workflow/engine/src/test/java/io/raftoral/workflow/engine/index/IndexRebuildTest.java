@@ -87,7 +87,7 @@ class IndexRebuildTest {
     await()
         .until(
             () ->
-                index.state().equals(new IndexState(true, started.get()))
+                index.state().equals(new IndexState(true, started.get(), 0, null))
                     || started.get() >= MAX_RUNS);
     assertThat(started.get()).isBetween(STORED_RUNS * 3 / 2, 2 * STORED_RUNS);
   }

@@ -158,12 +158,19 @@ class LookupTest {
                 row -> row.status() == RunStatus.FAILED || row.status() == RunStatus.RUNNING));
     assertThat(
             findRuns(
-                table, all.withFilter(new RunFilter("type2", RunStatus.COMPLETED, 10, "")), 50))
+                table,
+                all.withFilter(
+                    RunFilter.ALL
+                        .withType("type2")
+                        .withStatus(RunStatus.COMPLETED)
+                        .withPageSize(10)),
+                50))
         .isEqualTo(
             expected(
                 Order.OLDEST,
                 row -> row.type().equals("type2") && row.status() == RunStatus.COMPLETED));
-    assertThat(findRuns(table, all.withFilter(new RunFilter("none", null, 10, "")), 50)).isEmpty();
+    assertThat(findRuns(table, all.withFilter(RunFilter.ALL.withType("none").withPageSize(10)), 50))
+        .isEmpty();
     assertThat(
             findRuns(
                 table,
@@ -242,7 +249,7 @@ class LookupTest {
           List.of(
               RunFilter.ALL,
               RunFilter.ALL.withNewest(),
-              new RunFilter("type2", null, 10, "").withNewest())) {
+              RunFilter.ALL.withType("type2").withPageSize(10).withNewest())) {
         for (Set<RunStatus> statuses :
             List.of(
                 Set.<RunStatus>of(),

@@ -416,7 +416,7 @@ public final class QueueState {
     writer.putToSleep(
         run,
         RunHead.NEVER,
-        List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null)));
+        List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null, null)));
   }
 
   /**
