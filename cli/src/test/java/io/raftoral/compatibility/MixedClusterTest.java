@@ -10,6 +10,7 @@ import io.raftoral.workflow.wire.Format;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -84,8 +85,10 @@ class MixedClusterTest {
         cluster.startOld(last).awaitReady();
       }
       payments.start("two upgraded ");
-      assertThat(RunOutcomes.statuses(cluster.runOldClient("client ", List.of(first, leader))))
-          .isEqualTo(RunOutcomes.statuses(RELEASE, "client "));
+      assertStatusesOfMixedRuns(
+          "client ",
+          cluster.runOldClient("client ", List.of(first, leader)),
+          RunOutcomes.statuses(RELEASE, "client "));
 
       cluster.process(last).terminate();
       cluster.startCurrent(last);
@@ -94,7 +97,10 @@ class MixedClusterTest {
       payments.finishAndCheckLedger();
 
       assertThatRunsEndAsInTheRelease(cluster, "old ");
-      assertThatRunsEndAsInTheRelease(cluster, "mixed ");
+      assertStatusesOfMixedRuns(
+          "mixed ",
+          Shop.finish(cluster.client(), "mixed ", Origin.CURRENT),
+          RunOutcomes.statusesOfCurrentProgram(RELEASE, "mixed "));
       assertThat(RunOutcomes.statuses(Shop.finish(cluster.client(), "new ", Origin.CURRENT)))
           .isEqualTo(RunOutcomes.statusesOfNewRuns("new "));
       assertThat(load.end()).isEmpty();
@@ -193,6 +199,19 @@ class MixedClusterTest {
       throws IOException {
     assertThat(RunOutcomes.statuses(Shop.finish(cluster.client(), prefix, Origin.CURRENT)))
         .isEqualTo(RunOutcomes.statusesOfCurrentProgram(RELEASE, prefix));
+  }
+
+  /**
+   * Checks runs that either build may have owned. The build that starts a child chooses what its
+   * parent's end does to it.
+   */
+  private static void assertStatusesOfMixedRuns(
+      String prefix, Map<String, String> outcomes, Map<String, String> expected) {
+    Map<String, String> statuses = RunOutcomes.statuses(outcomes);
+    String orphan = prefix + "leaving-orphan";
+    assertThat(statuses.get(orphan)).isIn("TERMINATED", "CANCELLED");
+    statuses.put(orphan, "TERMINATED");
+    assertThat(statuses).isEqualTo(expected);
   }
 
   private static void startMoreRuns(MixedCluster cluster, BackgroundWorkload load, String prefix)
