@@ -133,18 +133,6 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- A host that uses Netty 4.1 without HTTP, so that Raftoral's HTTP codec stays on 4.2. -->
-      <id>mixed-netty</id>
-      <properties>
-        <host>MixedNetty</host>
-        <!-- The console refuses to start, so the cluster that has one is left out. -->
-        <test>MixedNettyTest,LinkTest,ClusterTest#threeTls*+runsOf*</test>
-      </properties>
-      <dependencies>
-        <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>4.1.135.Final</version></dependency>
-      </dependencies>
-    </profile>
-    <profile>
       <!-- Separate processes with replaced jars, and a jlink image. -->
       <id>runtimes</id>
       <properties><host>Runtimes</host></properties>
@@ -159,11 +147,7 @@
                 <goals><goal>copy</goal></goals>
                 <configuration>
                   <artifactItems>
-                    <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.21.12</version></artifactItem>
-                    <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.24.4</version></artifactItem>
-                    <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>4.26.1</version></artifactItem>
                     <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>4.28.2</version></artifactItem>
-                    <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>4.1.100.Final</version></artifactItem>
                     <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>9.8.4</version></artifactItem>
                     <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>10.1.3</version></artifactItem>
                   </artifactItems>

@@ -63,10 +63,8 @@ public final class RaftClient implements AutoCloseable {
    *
    * @param addresses the {@code host:port} of one or more members
    * @throws IllegalArgumentException if there is no address, or one is invalid
-   * @throws RaftServerException if a library on the class path is too old
    */
   public static RaftClientBuilder builder(String... addresses) {
-    RaftServer.checkLibraries();
     return new RaftClientBuilder(addresses);
   }
 

@@ -3,7 +3,6 @@ package io.raftoral.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftoral.proto.v1.ServerProto;
-import io.raftoral.transport.HostLibraries;
 import io.raftoral.transport.NetworkAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,18 +45,9 @@ public final class RaftServer implements AutoCloseable {
    * Returns a builder for a server.
    *
    * @param name unique in the cluster: 1 to 128 letters, digits, '.', '_' or '-'
-   * @throws RaftServerException if a library on the class path is too old
    */
   public static RaftServerBuilder builder(String name) {
-    checkLibraries();
     return new RaftServerBuilder(name);
-  }
-
-  static void checkLibraries() {
-    List<String> problems = HostLibraries.problems();
-    if (!problems.isEmpty()) {
-      throw new RaftServerException(HostLibraries.message(problems), null);
-    }
   }
 
   /**

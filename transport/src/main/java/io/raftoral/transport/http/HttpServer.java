@@ -26,7 +26,6 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.PlatformDependent;
 import io.raftoral.transport.EventLoops;
-import io.raftoral.transport.HostLibraries;
 import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.TransportException;
 import java.net.BindException;
@@ -132,7 +131,6 @@ public final class HttpServer implements AutoCloseable {
       @Nullable Supplier<SSLEngine> tls,
       Handler handler,
       Limits limits) {
-    checkCodec();
     loop = EventLoops.create(name);
     ServerBootstrap bootstrap =
         new ServerBootstrap()
@@ -161,20 +159,6 @@ public final class HttpServer implements AutoCloseable {
           bound.cause());
     }
     listener = bound.channel();
-  }
-
-  /** Maven may combine the HTTP codec of Netty 4.2 with a 4.1 core, which fails every request. */
-  private static void checkCodec() {
-    try {
-      var ignored = new HttpServerCodec(new HttpDecoderConfig());
-    } catch (LinkageError mismatch) {
-      throw new IllegalStateException(
-          "netty-codec-http does not match the other Netty modules"
-              + HostLibraries.found("io.netty.handler.codec.http.HttpVersion")
-              + HostLibraries.found("io.netty.util.NetUtil")
-              + ". Import io.netty:netty-bom in your build's dependency management",
-          mismatch);
-    }
   }
 
   private void buildPipeline(

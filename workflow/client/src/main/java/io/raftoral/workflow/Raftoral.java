@@ -9,12 +9,9 @@ public final class Raftoral {
    *
    * @param name the node's name, one of those passed to {@link NodeBuilder#peers}; may contain
    *     letters, digits and {@code . _ -}
-   * @throws ConfigurationException if the name is empty or contains other characters, or if a
-   *     library on the class path is too old
+   * @throws ConfigurationException if the name is empty or contains other characters
    */
   public static NodeBuilder node(String name) {
-
-    LibraryCheck.run();
     return new NodeBuilder(name);
   }
 }

@@ -57,11 +57,9 @@ public interface RaftoralClient extends AutoCloseable {
    * Creates a remote client with the given options. It connects on first use.
    *
    * @throws ConfigurationException if an address is malformed, or would be an unencrypted
-   *     connection to another host without {@code insecure}, or if a library on the class path is
-   *     too old
+   *     connection to another host without {@code insecure}
    */
   static RaftoralClient connect(ClientOptions options) {
-    LibraryCheck.run();
     return Providers.clients().connect(options);
   }
 

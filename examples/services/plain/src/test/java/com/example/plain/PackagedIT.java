@@ -1,8 +1,6 @@
 package com.example.plain;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,24 +38,6 @@ class PackagedIT {
         "Hello, " + "x".repeat(20) + " (1)",
         greeting(
             "-p", "target/plain.jar:target/lib", "-m", "com.example.plain/com.example.plain.Main"));
-  }
-
-  @Test
-  void unresolvedModulesAreNamed() {
-    String message =
-        assertThrows(
-                AssertionError.class,
-                () ->
-                    greeting(
-                        "-p",
-                        "target/lib",
-                        "--add-modules",
-                        "io.raftoral.client",
-                        "-cp",
-                        "target/plain.jar",
-                        "com.example.plain.Main"))
-            .getMessage();
-    assertTrue(message.contains("requires tools.jackson.databind;"), message);
   }
 
   private String greeting(String... launchOptions) throws Exception {

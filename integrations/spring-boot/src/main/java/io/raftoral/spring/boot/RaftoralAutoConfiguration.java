@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -46,6 +47,13 @@ import org.springframework.core.env.Environment;
   WorkerProperties.class
 })
 public final class RaftoralAutoConfiguration {
+  /** Refuses Spring Boot 3, whose readiness and liveness probes would silently ignore the node. */
+  public RaftoralAutoConfiguration() {
+    if (SpringBootVersion.getVersion().startsWith("3.")) {
+      throw new IllegalStateException(
+          "Raftoral's starter needs Spring Boot 4: upgrade from " + SpringBootVersion.getVersion());
+    }
+  }
 
   @Bean
   @ConfigurationPropertiesBinding

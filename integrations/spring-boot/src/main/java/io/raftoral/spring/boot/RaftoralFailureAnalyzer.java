@@ -42,9 +42,6 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
     if (problem.contains(" needs Java ")) {
       return "Start it with that Java, or set raftoral.mode=client and raftoral.client.addresses.";
     }
-    if (problem.startsWith("libraries on the class path are too old")) {
-      return "Upgrade the libraries named in the description, by adding them to dependencyManagement.";
-    }
     Matcher mismatch = IDENTITY_MISMATCH.matcher(problem);
     if (!mismatch.find()) {
       return "Correct the setting named in the description, and start the application again.";

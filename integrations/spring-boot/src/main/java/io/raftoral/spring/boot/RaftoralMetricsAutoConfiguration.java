@@ -14,11 +14,8 @@ import org.springframework.context.annotation.Bean;
  */
 @AutoConfiguration(
     after = RaftoralAutoConfiguration.class,
-    afterName = {
-      "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration",
-      // The name of the same class in Spring Boot 3.
-      "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration"
-    })
+    afterName =
+        "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
 @ConditionalOnClass({MeterRegistry.class, RaftoralMetrics.class})
 @ConditionalOnBean({MeterRegistry.class, NodeLifecycle.class})
 public final class RaftoralMetricsAutoConfiguration {

@@ -11,11 +11,8 @@ import org.springframework.context.annotation.Bean;
 
 /** Auto-configures tracing of workflows through the application's {@link ObservationRegistry}. */
 @AutoConfiguration(
-    afterName = {
-      "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration",
-      // The name of the same class in Spring Boot 3.
-      "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"
-    })
+    afterName =
+        "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration")
 @ConditionalOnClass(ObservationRegistry.class)
 @ConditionalOnBean(ObservationRegistry.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)

@@ -14,7 +14,7 @@ public final class WeavingAgent implements ClassFileTransformer {
   /** Called by the JVM. The agent has no options. */
   public static void premain(@Nullable String options, Instrumentation instrumentation) {
     // The JVM has added this jar to the class path, where it hides the application's own copy.
-    if (ClassLoader.getSystemResource("io/raftoral/transport/HostLibraries.class") == null) {
+    if (ClassLoader.getSystemResource("io/raftoral/transport/TransportException.class") == null) {
       // SLF4J is missing too, and an exception here would abort the JVM with a core dump.
       System.getLogger(WeavingAgent.class.getName())
           .log(

@@ -20,16 +20,9 @@ class RuntimesTest {
 
   @TempDir private Path directory;
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "protobuf-java-3.21.12",
-        "protobuf-java-3.24.4",
-        "protobuf-java-4.26.1",
-        "netty-handler-4.1.100.Final",
-        "rocksdbjni-9.8.4"
-      })
-  void anUnsupportedLibraryIsNamedAtStartup(String jar) throws Exception {
+  @Test
+  void anUnsupportedRocksDbIsNamedAtStartup() throws Exception {
+    String jar = "rocksdbjni-9.8.4";
     assertContains(
         run(JDK, jar, "server", "x"), "RaftServerException", "is required", jar + ".jar");
     assertContains(
