@@ -168,6 +168,8 @@ final class Mappers {
             new SimpleModule("raftoral-elements")
                 .setSerializerModifier(new Elements(isFirstFormat)))
         .addModule(AbsentPrimitives.module())
+        // Added after Elements, so that it runs first and sees Jackson's own serializers.
+        .addModule(StableFormats.module())
         .addHandler(new EnumTexts())
         .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)

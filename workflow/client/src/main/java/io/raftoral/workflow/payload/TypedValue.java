@@ -23,7 +23,8 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
    * Returns whether two encodings differ only in properties that were added to a record or bean, or
    * removed from one. Shared properties, map keys and list lengths must be equal. An object that
    * has both gained and lost properties counts as different, because that cannot be distinguished
-   * from a rename.
+   * from a rename. A scalar may have another spelling, as after an upgrade of Jackson, if this
+   * build reads it as the same value.
    *
    * @param json the encoding of this value
    * @param recorded the encoding that a possibly different build has written
@@ -43,7 +44,7 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
 
   /**
    * Returns the recorded value as this build would encode it, which resolves the aliases of enum
-   * constants; null if it is unreadable.
+   * constants and other spellings; null if it is unreadable.
    */
   private @Nullable Object reencodeRecorded(byte[] recorded) {
     try {
@@ -80,8 +81,9 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     Map<String, Object> properties = JsonTrees.properties(current);
     Map<String, Object> others = JsonTrees.properties(recorded);
     if (properties == null || others == null) {
-      return current.equals(recorded)
-          || current instanceof String && recorded instanceof String && current.equals(reencoded);
+      // Decoding can drop elements and properties, so it must not explain a missing one.
+      boolean isScalar = isScalar(current) || isScalar(recorded);
+      return current.equals(recorded) || isScalar && current.equals(reencoded);
     }
     if (properties.containsKey(ExceptionValues.CLASS)) {
       if (!others.containsKey(ExceptionValues.CLASS)) {
@@ -98,7 +100,8 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
       others = BeanProperties.of(bean).resolve(others);
     }
     if (!properties.keySet().equals(others.keySet())
-        && !isEvolved(bean, properties.keySet(), others.keySet())) {
+        && !isEvolved(bean, properties.keySet(), others.keySet())
+        && !(bean != null && isOmitted(properties.keySet(), others.keySet(), reencoded))) {
       return false;
     }
     for (Map.Entry<String, Object> property : properties.entrySet()) {
@@ -111,6 +114,18 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
       }
     }
     return true;
+  }
+
+  /** Whether this build would also omit the missing properties if they had the recorded values. */
+  private static boolean isOmitted(
+      Set<String> current, Set<String> recorded, @Nullable Object reencoded) {
+    return recorded.containsAll(current)
+        && reencoded instanceof Map<?, ?> written
+        && written.keySet().equals(current);
+  }
+
+  private static boolean isScalar(Object node) {
+    return !(node instanceof List || node instanceof Map || node.equals(JsonTrees.NULL));
   }
 
   private static boolean isEvolved(

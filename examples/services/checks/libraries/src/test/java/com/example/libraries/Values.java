@@ -1,6 +1,8 @@
 package com.example.libraries;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.raftoral.workflow.TypeRef;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
@@ -12,6 +14,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.Month;
 import java.time.MonthDay;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
@@ -63,6 +66,14 @@ final class Values {
   }
 
   record Point(int y, int x) {}
+
+  record Money(@JsonValue @JsonFormat(shape = JsonFormat.Shape.STRING) BigDecimal amount) {}
+
+  /** Jackson 3.1 and 3.3 write each of these properties differently. */
+  record Formatted(
+      @JsonFormat(shape = JsonFormat.Shape.STRING) Month month,
+      @JsonFormat(shape = JsonFormat.Shape.NUMBER_INT) Duration term,
+      Money total) {}
 
   /** Property names that JavaBeans naming conventions could change. */
   record Names(
@@ -268,7 +279,11 @@ final class Values {
             "map by instant",
             new TypeRef<Map<Instant, Integer>>() {},
             Map.of(Instant.ofEpochMilli(5), 1)),
-        value("nothing", Point.class, null));
+        value("nothing", Point.class, null),
+        value(
+            "formatted",
+            Formatted.class,
+            new Formatted(Month.MAY, Duration.ofMillis(1500), new Money(new BigDecimal("19.90")))));
   }
 
   private static Value value(String name, Type type, Object value) {
