@@ -383,8 +383,7 @@
     <!-- Code that is generated for and compiled against 3.25 also runs on 4.x, but not the reverse (decision 0075). -->
     <version.protobuf>3.25.9</version.protobuf>
     <version.protoc>3.25.5</version.protoc>
-    <!-- Later versions remove methods that services may call through this dependency. -->
-    <version.rocksdb>11.8.1</version.rocksdb>
+    <version.rocksdb>11.14.0</version.rocksdb>
     <version.slf4j>2.0.20</version.slf4j>
 
     <!-- The linter takes three quarters of the compiler's time, so it checks tests only with -Dall. -->
