@@ -375,8 +375,7 @@
     <version.mariadb>4.0.0</version.mariadb>
     <version.micrometer>1.17.4</version.micrometer>
     <version.mysql>26.10.0</version.mysql>
-    <!-- Later HTTP codecs fail with the netty-codec-base 4.2.17 that Maven selects beside gRPC 1.86 (.ci/nightly hosts). -->
-    <version.netty>4.2.20.Final</version.netty>
+    <version.netty>4.2.22.Final</version.netty>
     <version.nullaway>0.14.4</version.nullaway>
     <version.picocli>4.7.7</version.picocli>
     <version.postgresql>42.7.15</version.postgresql>

@@ -73,6 +73,11 @@
     <profile>
       <id>grpc</id>
       <properties><host>Grpc</host></properties>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>4.2.22.Final</version><type>pom</type><scope>import</scope></dependency>
+        </dependencies>
+      </dependencyManagement>
       <dependencies>
         <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>1.86.0</version></dependency>
         <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId><version>1.86.0</version></dependency>
