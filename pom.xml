@@ -355,8 +355,7 @@
     <version.archunit>1.5.1</version.archunit>
     <version.assertj>3.27.7</version.assertj>
     <version.awaitility>4.4.1</version.awaitility>
-    <!-- Later S3 and STS modules fail on the 2.59 core that a service's other SDK modules select (.ci/nightly hosts). -->
-    <version.aws-sdk>2.59.7</version.aws-sdk>
+    <version.aws-sdk>2.61.10</version.aws-sdk>
     <version.bouncycastle>1.87</version.bouncycastle>
     <version.error-prone>2.54.0</version.error-prone>
     <version.h2>2.6.260</version.h2>

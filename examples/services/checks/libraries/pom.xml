@@ -93,12 +93,12 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- A host that has the SDK version of raftoral-s3 0.9.0, and no BOM. Maven takes the SDK's core from the host's module. -->
+      <!-- A host that has the SDK version of raftoral-s3, and no BOM. Maven takes the SDK's core from the host's module. -->
       <id>s3-store</id>
       <properties><host>S3Store</host></properties>
       <dependencies>
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-s3</artifactId></dependency>
-        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sqs</artifactId><version>2.59.7</version></dependency>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sqs</artifactId><version>2.61.10</version></dependency>
       </dependencies>
     </profile>
     <profile>
