@@ -372,7 +372,7 @@
     <version.junit>5.14.5</version.junit>
     <version.lincheck>3.7</version.lincheck>
     <version.mariadb>4.0.0</version.mariadb>
-    <version.micrometer>1.17.4</version.micrometer>
+    <version.micrometer>1.18.1</version.micrometer>
     <version.mysql>26.10.0</version.mysql>
     <version.netty>4.2.22.Final</version.netty>
     <version.nullaway>0.14.4</version.nullaway>

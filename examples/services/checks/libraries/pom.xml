@@ -13,7 +13,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
     <raftoral.root>${project.basedir}/../../../..</raftoral.root>
-    <version.micrometer>1.17.4</version.micrometer>
+    <version.micrometer>1.18.1</version.micrometer>
     <version.protobuf>3.25.9</version.protobuf>
     <!-- Selects the test in the package hosts. -->
     <host>None</host>
