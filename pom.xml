@@ -361,8 +361,7 @@
     <version.h2>2.6.260</version.h2>
     <version.hdrhistogram>2.2.2</version.hdrhistogram>
     <version.hikaricp>7.1.0</version.hikaricp>
-    <!-- Stays on 3.1, which accepts the jackson-annotations that other libraries select (decision 0075). -->
-    <version.jackson>3.1.10</version.jackson>
+    <version.jackson>3.3.1</version.jackson>
     <version.jctools>4.0.7</version.jctools>
     <version.jetbrains-annotations>26.1.0</version.jetbrains-annotations>
     <version.jmh>1.37</version.jmh>

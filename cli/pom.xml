@@ -15,8 +15,7 @@
     <module.name>io.raftoral.cli</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.build.timestamp.format>yyyyMMddHHmm.ss</maven.build.timestamp.format>
-    <!-- The compatibility tests run older releases, which need these versions, on this class path. -->
-    <version.jackson>3.3.1</version.jackson>
+    <!-- The compatibility tests run older releases, which need this version, on this class path. -->
     <version.protobuf>4.37.1</version.protobuf>
   </properties>
   <dependencies>

@@ -104,6 +104,11 @@
     <profile>
       <id>kafka</id>
       <properties><host>KafkaStreams</host></properties>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version></dependency>
+        </dependencies>
+      </dependencyManagement>
       <dependencies>
         <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>4.4.0</version></dependency>
         <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams-test-utils</artifactId><version>4.4.0</version></dependency>
@@ -114,6 +119,7 @@
       <properties><host>Quarkus</host></properties>
       <dependencyManagement>
         <dependencies>
+          <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version></dependency>
           <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>3.33.5.1</version><type>pom</type><scope>import</scope></dependency>
         </dependencies>
       </dependencyManagement>
@@ -128,7 +134,7 @@
       <properties><host>Micronaut</host></properties>
       <dependencyManagement>
         <dependencies>
-          <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.21</version></dependency>
+          <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version></dependency>
           <dependency><groupId>io.micronaut.platform</groupId><artifactId>micronaut-platform</artifactId><version>4.10.8</version><type>pom</type><scope>import</scope></dependency>
         </dependencies>
       </dependencyManagement>
