@@ -18,13 +18,10 @@
     <tests.at-once>1</tests.at-once>
     <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
-    <!-- The oldest supported release line, with its managed versions. -->
-    <version.spring-boot>4.0.10</version.spring-boot>
-    <version.spring-ai>2.0.3</version.spring-ai>
-    <version.jackson>3.1.8</version.jackson>
-    <version.micrometer>1.16.9</version.micrometer>
-    <version.slf4j>2.0.20</version.slf4j>
-    <version.bedrock>2.61.10</version.bedrock>
+    <!-- Tests run with the versions that Boot manages, as services do. -->
+    <version.spring-boot>4.2.1</version.spring-boot>
+    <version.spring-ai>2.1.1</version.spring-ai>
+    <version.jackson>3.1.9</version.jackson>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -41,9 +38,10 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- A provider whose responses contain data that the next request must repeat. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-anthropic</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>${version.bedrock}</version><scope>test</scope></dependency>
-    <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.0.3. -->
+    <!-- This module has no release 2.1.1. -->
+    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><version>2.1.0</version><scope>test</scope></dependency>
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>${version.aws-sdk}</version><scope>test</scope></dependency>
+    <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.0.3 or later. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-deepseek</artifactId><version>2.0.0-M2</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-google-genai</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-vector-store-advisor</artifactId><scope>test</scope></dependency>

@@ -16,10 +16,8 @@
     <module.name>io.raftoral.spring.boot.test</module.name>
     <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>
-    <version.spring-boot>4.0.10</version.spring-boot>
-    <version.jackson>3.1.8</version.jackson>
-    <version.micrometer>1.16.9</version.micrometer>
-    <version.slf4j>2.0.20</version.slf4j>
+    <version.spring-boot>4.2.1</version.spring-boot>
+    <version.jackson>3.1.9</version.jackson>
   </properties>
   <dependencyManagement>
     <dependencies>

@@ -14,10 +14,8 @@
   <description>The one dependency that a Spring Boot service needs to run workflows.</description>
   <properties>
     <module.name>io.raftoral.spring.boot.starter</module.name>
-    <version.spring-boot>4.0.10</version.spring-boot>
-    <version.jackson>3.1.8</version.jackson>
-    <version.micrometer>1.16.9</version.micrometer>
-    <version.slf4j>2.0.20</version.slf4j>
+    <version.spring-boot>4.2.1</version.spring-boot>
+    <version.jackson>3.1.9</version.jackson>
   </properties>
   <dependencyManagement>
     <dependencies>

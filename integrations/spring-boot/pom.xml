@@ -16,12 +16,10 @@
     <module.name>io.raftoral.spring.boot</module.name>
     <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>
-    <!-- The oldest supported release line, with its managed versions. examples/services also tests the newest. -->
-    <version.spring-boot>4.0.10</version.spring-boot>
-    <version.jackson>3.1.8</version.jackson>
+    <!-- Tests run with the versions that Boot manages, as services do. -->
+    <version.spring-boot>4.2.1</version.spring-boot>
+    <version.jackson>3.1.9</version.jackson>
     <version.mariadb>3.5.11</version.mariadb>
-    <version.micrometer>1.16.9</version.micrometer>
-    <version.slf4j>2.0.20</version.slf4j>
   </properties>
   <dependencyManagement>
     <dependencies>
