@@ -16,13 +16,13 @@
     <module.name>io.raftoral.langchain4j</module.name>
     <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
-    <version.langchain4j>1.24.0</version.langchain4j>
-    <version.slf4j>2.0.20</version.slf4j>
+    <version.langchain4j>1.26.0</version.langchain4j>
   </properties>
   <dependencyManagement>
     <dependencies>
       <!-- Jackson 2 and 3 share this artifact. -->
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version></dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId><version>${version.aws-sdk}</version><type>pom</type><scope>import</scope></dependency>
       <!-- For tests: the AWS SDK brings a version that the build bans. -->
       <dependency><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.4.0</version></dependency>
     </dependencies>
@@ -36,7 +36,7 @@
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-anthropic</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-ollama</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-google-ai-gemini</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
-    <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-bedrock</artifactId><version>1.24.1</version><scope>test</scope></dependency>
+    <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-bedrock</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <!-- This beta module is from an older LangChain4j release than the others. -->
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-agentic</artifactId><version>1.19.0-beta29</version><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
