@@ -365,9 +365,11 @@
     <version.jctools>4.0.7</version.jctools>
     <version.jetbrains-annotations>26.1.0</version.jetbrains-annotations>
     <version.jmh>1.37</version.jmh>
+    <!-- The last release before its maintainers changed their terms (decision 0005). -->
     <version.jqwik>1.9.3</version.jqwik>
     <version.jspecify>1.0.1</version.jspecify>
     <version.json-schema-validator>3.0.9</version.json-schema-validator>
+    <!-- The project's tests use the latest 5.x. Users' tests also run on 6, which Spring Boot selects. -->
     <version.junit>5.14.5</version.junit>
     <version.lincheck>3.7</version.lincheck>
     <version.mariadb>4.0.0</version.mariadb>
@@ -377,8 +379,9 @@
     <version.nullaway>0.14.4</version.nullaway>
     <version.picocli>4.7.7</version.picocli>
     <version.postgresql>42.7.15</version.postgresql>
-    <!-- Code that is generated for and compiled against 3.25 also runs on 4.x, but not the reverse (decision 0075). -->
+    <!-- gRPC 1.86 selects 3.25, on which code that is compiled against 4.x fails verification. Code for 3.25 also runs on 4.x (decision 0075). -->
     <version.protobuf>3.25.9</version.protobuf>
+    <!-- Generated code refuses a runtime that is older than its protoc. -->
     <version.protoc>3.25.5</version.protoc>
     <version.rocksdb>11.14.0</version.rocksdb>
     <version.slf4j>2.0.20</version.slf4j>
