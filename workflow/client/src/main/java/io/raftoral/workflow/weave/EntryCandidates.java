@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Selects the entry method of a workflow class, from either its class file or reflection. */
+/** Selects the entry method of a workflow class. */
 public final class EntryCandidates {
   private static final int BRIDGE = 0x40;
   private static final int SYNTHETIC = 0x1000;

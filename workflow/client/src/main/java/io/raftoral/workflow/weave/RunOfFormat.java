@@ -58,8 +58,10 @@ public interface RunOfFormat extends WorkflowContext {
   /**
    * Whether a run without {@link RecordedRule#SERVICE_STEPS} records this call of a service all the
    * same, because code of a later edition has taken the run over.
+   *
+   * @param isNameShared whether the workflow has a step of its own with this name
    */
-  boolean recordsServiceCall(String effect, boolean atMostOnce);
+  boolean recordsServiceCall(String effect, boolean atMostOnce, boolean isNameShared);
 
   /**
    * Whether the run cannot record this side effect here, because earlier code has continued without

@@ -1,18 +1,47 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.base.RecordedRule;
+import java.lang.reflect.Method;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Called by the code that {@link ServiceCalls} inserts. Not for use by applications. */
 public final class ServiceHook {
+  /** The names of the side effects that a workflow class declares or inherits. */
+  private static final ClassValue<Set<String>> STEP_NAMES =
+      new ClassValue<>() {
+        @Override
+        protected Set<String> computeValue(Class<?> type) {
+          Set<String> names = new HashSet<>();
+          for (Method method : type.getDeclaredMethods()) {
+            SideEffect step = method.getAnnotation(SideEffect.class);
+            if (step != null) {
+              names.add(step.name().isEmpty() ? method.getName() : step.name());
+            }
+          }
+          Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+              .forEach(parent -> names.addAll(get(parent)));
+          return names;
+        }
+      };
+
   private ServiceHook() {}
 
   /** Whether a call of a service's side effect is a durable step on this thread. */
   public static boolean isStep(String effect, boolean atMostOnce) {
     RunOfFormat run = currentRun();
     return run != null
-        && (run.has(RecordedRule.SERVICE_STEPS) || run.recordsServiceCall(effect, atMostOnce));
+        && (run.has(RecordedRule.SERVICE_STEPS)
+            || run.recordsServiceCall(effect, atMostOnce, isOwnStep(run, effect)));
+  }
+
+  private static boolean isOwnStep(RunOfFormat run, String effect) {
+    Object workflow = run.workflowObject();
+    return workflow != null && STEP_NAMES.get(Twin.original(workflow.getClass())).contains(effect);
   }
 
   /**

@@ -86,7 +86,7 @@ final class RetryUpgradeCheck {
           subject
               + "state retry on "
               + String.join(", ", retries.steps())
-              + "; retry = @Retry(attempts = 1) keeps the single attempt");
+              + "; retry = @Retry(attempts = 1) keeps the single attempt, which stored runs need, because each of their attempts has its own key");
     }
     if (!retries.isComplete()) {
       problems.add(

@@ -15,6 +15,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -92,6 +93,28 @@ class StoredLogUpgradeTest {
     cluster.vote(1L, 2L);
 
     assertFinishesOnce(cluster);
+  }
+
+  /** An old leader may assign slots to a node that was upgraded by mistake. */
+  @Test
+  void anUpgradedOwnerProposesNothingInAnOldFormat() {
+    TestCluster cluster = withoutThirdMember(Format.EXECUTABLE - 1, OwnersMode.EVERY_NODE);
+    var all =
+        new Command.AssignSlots.Assignment(new BitSet(), cluster.engine(2).ownership().self());
+    append(cluster, new Command.AssignSlots(0, 0, List.of(all)));
+    assertThat(cluster.engine(2).ownership().owns(0)).isTrue();
+    long index = cluster.committedIndex();
+
+    assertThat(
+            cluster
+                .engine(2)
+                .requests()
+                .execute(new Request.Signal("stored", "r1", "go", Scenarios.json("\"\""), false))
+                .exceptionNow())
+        .hasMessageEndingWith("start or remove n3");
+    cluster.advance(MINUTE_MS);
+    assertThat(cluster.committedIndex()).isEqualTo(index);
+    assertThat(entered).isEmpty();
   }
 
   @Test

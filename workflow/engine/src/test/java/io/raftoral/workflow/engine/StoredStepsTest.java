@@ -54,6 +54,15 @@ class StoredStepsTest {
       return what;
     }
 
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 1))
+    String rate() {
+      return "service";
+    }
+
+    void note(String step) {
+      steps.add(step);
+    }
+
     String charge(EffectContext call) {
       charges.add(call);
       if (call.attempt() == 1) {
@@ -140,6 +149,63 @@ class StoredStepsTest {
     assertThat(cluster.warnings("w"))
         .map(RunWarning::message)
         .anyMatch(message -> message.contains("belongs to a service"));
+  }
+
+  @DistributedWorkflow(name = "w")
+  static class WithinCompute {
+    private final Bank bank;
+
+    WithinCompute(Bank bank) {
+      this.bank = bank;
+    }
+
+    public String run(String input) {
+      Workflow.receive("pay", String.class);
+      return Workflow.compute("rate", String.class, () -> bank.rate());
+    }
+  }
+
+  @Test
+  void aPlainCallWithinComputeStaysPlainInAStoredEdition1Run() {
+    WorkflowType<?, ?> type = DeployedCluster.build(WithinCompute.class, bank);
+    RacingCluster cluster = RacingCluster.running(type.withOldRules(OldRules.EDITION_1));
+    upgradeAndFailOver(cluster, type);
+
+    cluster.signal("pay", "");
+    cluster.assertResult("service");
+  }
+
+  @DistributedWorkflow(name = "w")
+  static class SameName {
+    private final Bank bank;
+
+    SameName(Bank bank) {
+      this.bank = bank;
+    }
+
+    public String run(String input) {
+      String rates = bank.rate() + "/" + rate();
+      Workflow.receive("pay", String.class);
+      return rates;
+    }
+
+    @SideEffect(timeout = "1h", retry = @Retry(attempts = 1))
+    String rate() {
+      bank.note("own");
+      return "own";
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"THREADS", "EDITION_1"})
+  void aPlainCallDoesNotTakeTheEntryOfAStoredRunsOwnStepWithItsName(Rules rules) {
+    WorkflowType<?, ?> type = DeployedCluster.build(SameName.class, bank);
+    RacingCluster cluster = RacingCluster.running(type.withOldRules(rules.stored()));
+    upgradeAndFailOver(cluster, type);
+
+    cluster.signal("pay", "");
+    cluster.assertResult("service/own");
+    assertThat(bank.steps).containsExactly("own");
   }
 
   /** The lint would ask this class to list the exception that it catches in {@code notOn}. */

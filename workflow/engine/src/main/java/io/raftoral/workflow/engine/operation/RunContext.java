@@ -699,14 +699,22 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   }
 
   @Override
-  public boolean recordsServiceCall(String effect, boolean atMostOnce) {
-    if (hasSkipped(effect, atMostOnce)) {
-      return false;
+  public boolean recordsServiceCall(String effect, boolean atMostOnce, boolean isNameShared) {
+    if (hasServiceSteps || hasStepDefaults()) {
+      return !hasSkipped(effect, atMostOnce);
     }
-    if (!hasServiceSteps) {
-      hasServiceSteps = hasStepDefaults() || EffectLookahead.nextEffectIs(branch(), effect);
+    // Only an entry of this very call shows that the run records such calls.
+    BranchScope scope = branch().scope();
+    boolean isRecorded =
+        !isNameShared
+            && !scope.isNested()
+            && scope.deferredCheckpoint == null
+            && !hasSkipped(effect, atMostOnce)
+            && EffectLookahead.nextEffectIs(branch(), effect);
+    if (isRecorded) {
+      hasServiceSteps = true;
     }
-    return hasServiceSteps;
+    return isRecorded;
   }
 
   @Override

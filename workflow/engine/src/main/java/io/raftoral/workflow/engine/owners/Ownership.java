@@ -159,7 +159,10 @@ public final class Ownership {
             () -> owners().version(),
             this::requestRenewal,
             handoffHandler,
-            () -> !policy.isStandby() && (owners().isInEffect() || policy.isEveryNodeEnabled()),
+            () ->
+                !policy.isStandby()
+                    && !policy.awaitsUpgrade()
+                    && (owners().isInEffect() || policy.isEveryNodeEnabled()),
             () -> connections.disconnectedPeers(),
             witnesses);
     relayReceiver = new RelayReceiver(group, holder -> owners().owners().contains(holder));

@@ -389,8 +389,7 @@ public final class EngineViews {
       facts.compute(
           Answer.History.key(entries.getLast()), (_, _) -> restartFacts(info, branchEntry.entry()));
     }
-    // An older node may serve the next page, and cannot parse a cursor that points past the last
-    // entry of a branch.
+
     String next = HexFormat.of().formatHex(page.cursorAfterLastEntry());
     return new Answer.History(
         new HistoryPage(entries, next.isEmpty() ? next : info.run() + "." + next), workers, facts);

@@ -725,10 +725,7 @@ final class Commands {
     return RequestValues.seal(value -> config.envelopes().offload(id, value), json);
   }
 
-  /**
-   * Returns an input in its stored form. If encryption is configured, a run never starts with a
-   * plaintext input: the start is rejected until every member can read encrypted values.
-   */
+  /** Returns an input in its stored form. */
   private byte[] sealInput(byte[] json) {
     return RequestValues.seal(config.envelopes()::sealInput, json);
   }

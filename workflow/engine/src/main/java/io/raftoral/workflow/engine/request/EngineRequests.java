@@ -223,12 +223,12 @@ public final class EngineRequests {
     Request.Command request =
         received instanceof Request.StartAgain again ? resolveRequestId(again) : received;
     boolean forOwner = isForOwner(request);
-    if (currentProposer.isUpgrader()) {
-      if (!(request instanceof Request.Announce)) {
-        capabilities.requireFormat(Format.EXECUTABLE, request.shown());
-        throw noLeader(request);
-      }
-    } else if (!(forOwner ? ownsSlotOf(request) : currentProposer.isLeader())) {
+    boolean isResponsible = forOwner ? ownsSlotOf(request) : currentProposer.isLeader();
+    boolean isAnnouncement = request instanceof Request.Announce;
+    if (!isAnnouncement && (isResponsible || currentProposer.isUpgrader())) {
+      capabilities.requireFormat(Format.EXECUTABLE, request.shown());
+    }
+    if (!isResponsible && !(isAnnouncement && currentProposer.isUpgrader())) {
       throw noLeader(request);
     }
     RunInfo existingRun = runFoundBy(request);

@@ -155,10 +155,7 @@ final class RestartCommands {
       }
     }
 
-    /**
-     * Returns the copied outcomes of each branch. Timestamps are included only if every member
-     * supports them.
-     */
+    /** Returns the copied outcomes of each branch. */
     List<Command.Restart.BranchPrefix> parts() {
       List<Command.Restart.BranchPrefix> parts = new ArrayList<>();
       outcomes.forEach(
