@@ -287,21 +287,13 @@ public record WorkflowType<I, O extends @Nullable Object>(
     return code instanceof UpgradedCode<I, O> upgraded && upgraded.acceptsDefaultRetries;
   }
 
-  /**
-   * For Raftoral's own tests of stored runs. Nodes of applications refuse such a type.
-   *
-   * @hidden
-   */
+  /** For Raftoral's own tests of stored runs, and not for applications: their nodes refuse it. */
   @ApiStatus.Internal
   public WorkflowType<I, O> withOldRules(OldRules rules) {
     return with(new UpgradedCode<>(code(), declaresEdition(), acceptsDefaultRetries(), rules));
   }
 
-  /**
-   * Returns the value of {@link #withOldRules}.
-   *
-   * @hidden
-   */
+  /** Returns the value of {@link #withOldRules}; not for applications. */
   @ApiStatus.Internal
   public OldRules oldRules() {
     return code instanceof UpgradedCode<I, O> upgraded ? upgraded.oldRules : OldRules.NONE;

@@ -10,7 +10,7 @@ import tools.jackson.databind.introspect.AnnotatedField;
 
 /**
  * Warns when JSON overrides a field that only a constructor assigns. A caller could forge a total
- * in that way, but ignoring the JSON would lose a generated ID (decision 0095).
+ * in that way, but ignoring the JSON would lose a generated ID .
  */
 final class ComputedFields {
   private ComputedFields() {}
