@@ -13,7 +13,6 @@ import org.springframework.util.ClassUtils;
  * Wraps the Spring AI beans that are injected into workflow constructors. Other beans still get the
  * originals.
  */
-@SuppressWarnings("removal") // Spring AI 2.1 deprecates ChatMemory
 final class ChatArguments implements WorkflowArgumentCustomizer {
   private final DurableChat durable;
 

@@ -30,7 +30,6 @@ import org.springframework.ai.chat.prompt.Prompt;
 import reactor.core.publisher.Flux;
 
 /** Side effects use the chat client and the memory of their workflow's constructor. */
-@SuppressWarnings("removal") // Spring AI 2.1 deprecates ChatMemory
 class MemoryInSideEffectsTest {
   private static final String ID = "talk";
 

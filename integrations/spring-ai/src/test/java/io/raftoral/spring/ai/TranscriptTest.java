@@ -33,7 +33,6 @@ import org.springframework.util.MimeType;
 import org.springframework.util.MimeTypeUtils;
 
 /** Tests carrying a conversation over to the next run. */
-@SuppressWarnings("removal") // Spring AI 2.1 deprecates ChatMemory
 class TranscriptTest {
   private static final String ID = "case";
 

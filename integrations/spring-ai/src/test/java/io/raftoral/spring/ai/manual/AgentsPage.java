@@ -29,7 +29,6 @@ import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.tool.annotation.Tool;
 
 /** The examples of docs/agents.md for Spring AI. */
-@SuppressWarnings("removal") // Spring AI 2.1 deprecates ChatMemory
 interface AgentsPage {
   record Order(String id, int cents, boolean refunded) {}
 

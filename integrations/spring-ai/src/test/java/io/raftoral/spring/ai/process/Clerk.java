@@ -15,7 +15,6 @@ import org.springframework.ai.tool.annotation.Tool;
 
 /** An agent that asks a series of questions about a customer's case, with chat memory. */
 @DistributedWorkflow
-@SuppressWarnings("removal") // Spring AI 2.1 deprecates ChatMemory
 public class Clerk {
   static final int QUESTIONS = 9;
 

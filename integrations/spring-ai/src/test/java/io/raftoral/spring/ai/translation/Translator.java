@@ -21,7 +21,6 @@ import org.springframework.stereotype.Component;
  * it makes the call, for {@link OtherBeansModelCallsTest}.
  */
 @Component
-@SuppressWarnings("removal") // Spring AI 2.1 deprecates ChatMemory
 public class Translator {
   static final String QUESTION = "translate";
 
