@@ -1,13 +1,18 @@
 package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -118,6 +123,32 @@ class DataCompatibilityTest {
       assertThat(node.client().recovery().status().allHeld()).isTrue();
       node.client().recovery().resumeExcept(List.of());
       assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
+    }
+  }
+
+  /** Releases before 0.5.0 had another index of finished runs, which the leader has to migrate. */
+  @Test
+  void theFinishedRunsOfAnOldDirectoryExpire() throws IOException {
+    Release release =
+        releases().stream().filter(each -> each.name().equals("0.4.0")).findAny().orElseThrow();
+    Zip.extract(release.fixture("data.zip"), root.resolve("data"));
+    RunFilter completed = RunFilter.ALL.withStatus(RunStatus.COMPLETED);
+    List<RunSummary> stored;
+    try (RaftoralNode node = builder().start()) {
+      stored =
+          node.client().list(completed).runs().stream()
+              .filter(run -> node.client().describe(run.workflowId()).parent().isEmpty())
+              .toList();
+    }
+    assertThat(stored).hasSizeGreaterThan(2);
+
+    try (RaftoralNode node = builder().retention(Duration.ofSeconds(1)).start()) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThat(node.client().list(completed).runs())
+                      .doesNotContainAnyElementsOf(stored));
     }
   }
 
