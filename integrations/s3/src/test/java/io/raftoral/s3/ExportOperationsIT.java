@@ -134,12 +134,12 @@ class ExportOperationsIT {
   }
 
   @Test
-  void aTableOfRelease05WorksBeforeAndAfterItsMigration() throws Exception {
+  void runsWaitUntilTheTableHasAllItsColumns() throws Exception {
     database.query("ALTER TABLE raftoral_runs DROP previous_run, DROP restored_from");
     try (RaftoralNode node = node("n1", JdbcExporter.of(source)).start()) {
       node.client().start(order, "o", "");
-      database.awaitRuns(1);
       database.query(manual("ALTER TABLE"));
+      database.awaitRuns(1);
       node.client().restart("o", 0);
       database.awaitRuns(2);
     }

@@ -127,6 +127,9 @@ public final class RestoreReconciler {
   /** Resends the lost starts of one database, and returns its lost steps. */
   public List<LostStep> reconcile(ConnectionSource database) throws SQLException {
     TransactionScope scope = new DataSourceScope(database, DataSourceScope.AS_CONFIGURED);
+    try (Connection connection = database.getConnection()) {
+      Tables.check(connection);
+    }
     List<String> keys = findLostSteps(scope);
     resendLostStarts(scope);
     scope.inTransaction(connection -> StepTable.forgetRunEnds(connection, stateTime));
@@ -224,16 +227,10 @@ public final class RestoreReconciler {
 
   private static List<LostStep> describe(Connection connection, List<String> keys)
       throws SQLException {
-    String names =
-        Tables.hasStepNames(connection)
-            ? "coalesce(step_name, ''), coalesce(request_id, '')"
-            : "'', ''";
     List<LostStep> steps = new ArrayList<>();
     try (PreparedStatement select =
         connection.prepareStatement(
-            "SELECT "
-                + names
-                + ", recorded_ms, outcome FROM raftoral_steps WHERE operation_key = ?")) {
+            "SELECT coalesce(step_name, ''), coalesce(request_id, ''), recorded_ms, outcome FROM raftoral_steps WHERE operation_key = ?")) {
       for (String key : keys) {
         select.setString(1, key);
         try (ResultSet row = select.executeQuery()) {
@@ -422,9 +419,7 @@ public final class RestoreReconciler {
 
   private Map<String, Waiting> waitingStarts(Connection connection) throws SQLException {
     Map<String, Waiting> waiting = new LinkedHashMap<>();
-    for (String id :
-        StartTable.waitingWithOptions(
-            connection, new StartOutbox(cluster).dispatchable(connection, cluster))) {
+    for (String id : StartTable.waitingWithOptions(connection, StartOutbox.dispatchable(cluster))) {
       StartTable.Row row = StartTable.find(connection, id);
       if (row != null) {
         waiting.put(id, new Waiting(row.workflowId(), row.requestIds(), row.needsNewRun()));

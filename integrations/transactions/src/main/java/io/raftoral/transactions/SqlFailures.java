@@ -111,4 +111,10 @@ final class SqlFailures {
     return failure instanceof SQLException sql
         && Set.of("42P01", "42S02", "42S04").contains(String.valueOf(sql.getSQLState()));
   }
+
+  /** Whether a column is missing. */
+  static boolean isMissingColumn(Throwable failure) {
+    return failure instanceof SQLException sql
+        && Set.of("42703", "42S22").contains(String.valueOf(sql.getSQLState()));
+  }
 }

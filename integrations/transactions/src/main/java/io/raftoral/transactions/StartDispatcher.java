@@ -63,7 +63,7 @@ public final class StartDispatcher implements AutoCloseable {
 
   private final DataSourceScope scope;
   private final RaftoralClient client;
-  private final StartOutbox outbox;
+
   private final ClusterLookup lookup;
   private final DispatchSignal dispatchSignal;
   private final Thread thread = new Thread(this::run, "raftoral-starts");
@@ -74,7 +74,7 @@ public final class StartDispatcher implements AutoCloseable {
       new Sample(new StartCounts(0, 0, Duration.ZERO), System.nanoTime(), false);
 
   // Confined to the dispatcher's thread.
-  private boolean warnedOfMigration;
+
   private long lastSentMs;
   private List<ClusterIdentity> reportedOverdueClusters = List.of();
 
@@ -100,7 +100,7 @@ public final class StartDispatcher implements AutoCloseable {
     // At a higher isolation level, the gap locks of MySQL and MariaDB would block inserts.
     scope = new DataSourceScope(database, Connection.TRANSACTION_READ_COMMITTED);
     this.client = client;
-    this.outbox = outbox;
+
     dispatchSignal = outbox.dispatchSignal();
     lookup = new ClusterLookup(client, outbox);
     senders.execute(lookup);
@@ -175,37 +175,28 @@ public final class StartDispatcher implements AutoCloseable {
     }
   }
 
-  /**
-   * Counts this cluster's starts, and warns of a missing migration or of starts that no cluster
-   * takes.
-   */
+  /** Counts this cluster's starts, and warns of starts that no cluster takes. */
   private StartCounts inspect(Connection connection) throws SQLException {
     ClusterIdentity cluster = lookup.cluster();
-    StartOutbox.Filter ownRows = outbox.visible(connection, cluster);
-    if (outbox.isMigrated(connection)) {
-      List<ClusterIdentity> overdueClusters =
-          StartTable.neglectedClusters(connection, ownRows, OVERDUE_WARNING_AGE);
-      if (!overdueClusters.isEmpty() && !overdueClusters.equals(reportedOverdueClusters)) {
-        Transactions.LOG.warn(
-            "raftoral_starts has overdue workflow starts for {}, which this dispatcher for {} does not take. If that cluster was renamed"
-                + " or replaced, update cluster_name and cluster_id in those rows",
-            overdueClusters,
-            cluster);
-      }
-      reportedOverdueClusters = overdueClusters;
-    } else if (!warnedOfMigration) {
-      warnedOfMigration = true;
+    StartOutbox.Filter ownRows = StartOutbox.visible(cluster);
+
+    List<ClusterIdentity> overdueClusters =
+        StartTable.neglectedClusters(connection, ownRows, OVERDUE_WARNING_AGE);
+    if (!overdueClusters.isEmpty() && !overdueClusters.equals(reportedOverdueClusters)) {
       Transactions.LOG.warn(
-          "raftoral_starts has no cluster columns, so any cluster that shares the table may take any workflow start: run migration 2 of"
-              + " raftoral-transactions, such as postgresql-2.sql");
+          "raftoral_starts has overdue workflow starts for {}, which this dispatcher for {} does not take. If that cluster was renamed"
+              + " or replaced, update cluster_name and cluster_id in those rows",
+          overdueClusters,
+          cluster);
     }
+    reportedOverdueClusters = overdueClusters;
     return StartTable.count(connection, ownRows);
   }
 
   /** Sends starts that are due; returns whether there may be more. */
   private boolean dispatch(Connection connection) throws SQLException {
     List<StartTable.Row> rows =
-        StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH_SIZE);
+        StartTable.due(connection, StartOutbox.dispatchable(lookup.cluster()), BATCH_SIZE);
     List<SendResult> started = new ArrayList<>();
     // A workflow's rows become due together, or the younger ones would be retried first.
     Map<String, Long> retryTimesMs = new HashMap<>();

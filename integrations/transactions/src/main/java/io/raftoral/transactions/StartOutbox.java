@@ -1,7 +1,6 @@
 package io.raftoral.transactions;
 
 import io.raftoral.workflow.ClusterStatus;
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
@@ -28,7 +27,6 @@ final class StartOutbox {
   private final Runnable wakeUp = dispatchSignal::signal;
   private final ClusterIdentity configured;
   private volatile ClusterIdentity cluster;
-  private volatile boolean migrated;
 
   StartOutbox(ClusterIdentity configured) {
     this.configured = configured;
@@ -79,34 +77,21 @@ final class StartOutbox {
   }
 
   /**
-   * Whether the table has the cluster columns. Checks again while they are missing, so that the
-   * migration needs no restart.
-   */
-  boolean isMigrated(Connection connection) throws SQLException {
-    if (!migrated && Tables.hasClusterColumns(connection)) {
-      migrated = true;
-    }
-    return migrated;
-  }
-
-  /**
    * The rows that certainly may be sent to {@code target}: its own, and those without a cluster.
    */
-  Filter dispatchable(Connection connection, ClusterIdentity target) throws SQLException {
-    return isMigrated(connection)
-        ? new Filter(
-            "(cluster_name IS NULL OR cluster_name = ? AND (cluster_id IS NULL OR cluster_id = ?))",
-            List.of(target.name(), target.id()))
-        : Filter.ALL;
+  static Filter dispatchable(ClusterIdentity target) {
+    return new Filter(
+        "(cluster_name IS NULL OR cluster_name = ? AND (cluster_id IS NULL OR cluster_id = ?))",
+        List.of(target.name(), target.id()));
   }
 
   /** The rows that are not known to belong to a cluster other than {@code target}. */
-  Filter visible(Connection connection, ClusterIdentity target) throws SQLException {
-    if (target.name().isEmpty() || !isMigrated(connection)) {
+  static Filter visible(ClusterIdentity target) {
+    if (target.name().isEmpty()) {
       return Filter.ALL;
     }
     return target.id().isEmpty()
         ? new Filter("(cluster_name IS NULL OR cluster_name = ?)", List.of(target.name()))
-        : dispatchable(connection, target);
+        : dispatchable(target);
   }
 }

@@ -135,14 +135,11 @@ final class StartTable {
       Envelopes envelopes)
       throws SQLException {
     ClusterIdentity cluster = outbox.cluster();
-    boolean recordsCluster = !cluster.name().isEmpty() && outbox.isMigrated(connection);
     long nowMs = System.currentTimeMillis();
     try (PreparedStatement insert =
         connection.prepareStatement(
             "INSERT INTO raftoral_starts (id, workflow_id, workflow_type, input, options, created_ms, due_ms"
-                + (recordsCluster
-                    ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
-                    : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
+                + ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")) {
       String id = nextId(nowMs);
       insert.setString(1, id);
       insert.setString(2, workflowId);
@@ -155,10 +152,8 @@ final class StartTable {
               : json(withRequestIdHeader(options, id), envelopes));
       insert.setLong(6, nowMs);
       insert.setLong(7, nowMs);
-      if (recordsCluster) {
-        insert.setString(8, cluster.name());
-        insert.setString(9, cluster.id().isEmpty() ? null : cluster.id());
-      }
+      insert.setString(8, cluster.name().isEmpty() ? null : cluster.name());
+      insert.setString(9, cluster.id().isEmpty() ? null : cluster.id());
       insert.executeUpdate();
     }
   }

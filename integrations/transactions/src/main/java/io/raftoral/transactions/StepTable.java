@@ -5,7 +5,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,22 +26,8 @@ final class StepTable {
 
   private static final int MAX_NAME_CHARS = 256;
   private static final int MAX_REQUEST_ID_CHARS = 1024;
-  private static final long MIGRATION_CHECK_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private volatile boolean migrated;
-
-  /** Null at first: workflow code may create this object, and must not read a clock. */
-  private volatile @Nullable Long nextCheckNanos;
-
-  /** Whether the columns of migration 4 exist. Their absence is cached only briefly. */
-  private boolean storesNames(Connection connection) throws SQLException {
-    Long dueNanos = nextCheckNanos;
-    if (!migrated && (dueNanos == null || System.nanoTime() - dueNanos >= 0)) {
-      migrated = Tables.hasStepNames(connection);
-      nextCheckNanos = System.nanoTime() + MIGRATION_CHECK_NANOS;
-    }
-    return migrated;
-  }
+  private StepTable() {}
 
   /** Encodes the name and the request ID like a key, so that no database rejects them. */
   private static void bindNames(PreparedStatement statement, int index, StepCommit step)
@@ -74,20 +59,17 @@ final class StepTable {
    *
    * @return false if the key is already committed; the transaction must then be rolled back
    */
-  boolean commit(Connection connection, String key, StepCommit step, String outcome)
+  static boolean commit(Connection connection, String key, StepCommit step, String outcome)
       throws SQLException {
-    boolean named = storesNames(connection);
+
     try (PreparedStatement insert =
         connection.prepareStatement(
             "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms"
-                + (named ? ", step_name, request_id) VALUES (?, ?, ?, ?, ?)" : ") VALUES (?, ?, ?)")
-                + "; COMMIT")) {
+                + ", step_name, request_id) VALUES (?, ?, ?, ?, ?); COMMIT")) {
       insert.setString(1, key);
       insert.setString(2, outcome);
       insert.setLong(3, System.currentTimeMillis());
-      if (named) {
-        bindNames(insert, 4, step);
-      }
+      bindNames(insert, 4, step);
       insert.execute();
       return true;
     } catch (SQLException refused) {
@@ -102,19 +84,15 @@ final class StepTable {
    * Records the outcome for the claimed key. Returns false if the claim is gone, because its
    * transaction has ended.
    */
-  boolean complete(Connection connection, String key, StepCommit step, String outcome)
+  static boolean complete(Connection connection, String key, StepCommit step, String outcome)
       throws SQLException {
-    boolean named = storesNames(connection);
+
     try (PreparedStatement update =
         connection.prepareStatement(
-            "UPDATE raftoral_steps SET outcome = ?"
-                + (named ? ", step_name = ?, request_id = ?" : "")
-                + " WHERE operation_key = ?")) {
+            "UPDATE raftoral_steps SET outcome = ?, step_name = ?, request_id = ? WHERE operation_key = ?")) {
       update.setString(1, outcome);
-      if (named) {
-        bindNames(update, 2, step);
-      }
-      update.setString(named ? 4 : 2, key);
+      bindNames(update, 2, step);
+      update.setString(4, key);
       return update.executeUpdate() == 1;
     }
   }

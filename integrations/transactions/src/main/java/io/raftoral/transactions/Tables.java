@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.ConfigurationException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,6 +11,8 @@ import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -33,6 +36,24 @@ final class Tables {
     migrate(connection, 2, Tables::hasClusterColumns);
     migrate(connection, 3, SentStartTable::exists);
     migrate(connection, 4, Tables::hasStepNames);
+    check(connection);
+  }
+
+  /** Throws {@link ConfigurationException} if the tables lack a required migration. */
+  static void check(Connection connection) throws SQLException {
+    List<String> missing = new ArrayList<>();
+    if (!hasClusterColumns(connection)) {
+      missing.add("migration 2");
+    }
+    if (!hasStepNames(connection)) {
+      missing.add("migration 4");
+    }
+    if (!missing.isEmpty()) {
+      throw new ConfigurationException(
+          "the tables of raftoral-transactions are out of date: run "
+              + String.join(" and ", missing)
+              + " as their owner; see \"Tables and migrations\" in docs/transactions.md");
+    }
   }
 
   private static void migrate(
@@ -44,8 +65,7 @@ final class Tables {
     try (Statement alter = connection.createStatement()) {
       alter.execute(migration(connection, "-" + number));
     } catch (SQLException | IllegalStateException failed) {
-      // The tables work without it, and an application that only uses existing tables may lack the
-      // right to alter them.
+      // An application may lack the right to alter the tables, and migration 3 is optional.
       if (!isApplied.run(connection)) {
         Transactions.LOG.warn(
             "the tables could not be upgraded: run migration {} as their owner", number, failed);
@@ -73,12 +93,12 @@ final class Tables {
   }
 
   /** Whether migration 2 was applied. */
-  static boolean hasClusterColumns(Connection connection) throws SQLException {
+  private static boolean hasClusterColumns(Connection connection) throws SQLException {
     return hasColumn(connection, "raftoral_starts", "cluster_id");
   }
 
   /** Whether migration 4 was applied. */
-  static boolean hasStepNames(Connection connection) throws SQLException {
+  private static boolean hasStepNames(Connection connection) throws SQLException {
     return hasColumn(connection, "raftoral_steps", "step_name");
   }
 

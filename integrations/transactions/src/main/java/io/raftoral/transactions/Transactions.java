@@ -12,6 +12,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.base.CommitGuard;
+import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.Envelopes;
@@ -79,7 +80,7 @@ public final class Transactions extends WorkflowStarts {
 
   private final Envelopes envelopes;
   private final StartOutbox outbox;
-  private final StepTable steps = new StepTable();
+
   private final AtomicBoolean mayRollBackOnTimeout = new AtomicBoolean(true);
 
   private Transactions(
@@ -379,7 +380,7 @@ public final class Transactions extends WorkflowStarts {
     T outcome = body.run(BodyConnection.ofStep(connection));
     String sealed = envelopes.seal(json("the outcome of " + name, type, outcome));
     commit.begin();
-    if (!steps.commit(connection, key, commit, sealed)) {
+    if (!StepTable.commit(connection, key, commit, sealed)) {
       throw new KeyAlreadyCommitted();
     }
     return outcome;
@@ -406,7 +407,7 @@ public final class Transactions extends WorkflowStarts {
     }
     T outcome = body.run(BodyConnection.ofStep(connection));
     String json = json("the outcome of " + name, type, outcome);
-    if (!steps.complete(connection, key, commit, envelopes.seal(json))) {
+    if (!StepTable.complete(connection, key, commit, envelopes.seal(json))) {
       throw new IllegalStateException(
           "the transaction of "
               + name
@@ -516,8 +517,8 @@ public final class Transactions extends WorkflowStarts {
 
   private static TransactionFailedException transactionFailure(String what, Exception failed) {
     String advice =
-        SqlFailures.isMissingTable(failed)
-            ? "; if a table raftoral_… is missing, run the migration of the artifact raftoral-transactions, or call createTables()"
+        SqlFailures.isMissingTable(failed) || SqlFailures.isMissingColumn(failed)
+            ? "; if a table raftoral_… or one of its columns is missing, run the migrations 1, 2 and 4 of the artifact raftoral-transactions, or call createTables()"
             : "";
     return new TransactionFailedException(
         what + " has failed: " + failed.getMessage() + advice, failed);
@@ -616,6 +617,7 @@ public final class Transactions extends WorkflowStarts {
    * name.
    *
    * @param client the client to send starts with; closing the dispatcher does not close it
+   * @throws ConfigurationException if the tables lack migration 2 or 4
    */
   public StartDispatcher dispatch(RaftoralClient client) {
     if (!envelopes.areSecret()
@@ -624,6 +626,12 @@ public final class Transactions extends WorkflowStarts {
       LOG.warn(
           "The cluster has a value codec, but these Transactions store inputs and results unencrypted in the database."
               + " Call withValueCodec; with Spring Boot, declare the ValueCodec as a bean");
+    }
+    try (Connection connection = database.getConnection()) {
+      Tables.check(connection);
+    } catch (SQLException unavailable) {
+      // A service may start before its database. The dispatcher reports the failure, and retries.
+      LOG.debug("the tables cannot be checked: {}", Texts.traceWithoutPasswords(unavailable));
     }
     return new StartDispatcher(database, client, outbox);
   }
@@ -636,7 +644,7 @@ public final class Transactions extends WorkflowStarts {
   public List<FailedStart> failedStarts() {
     return query(
         "failed starts",
-        connection -> StartTable.failed(connection, outbox.visible(connection, outbox.cluster())));
+        connection -> StartTable.failed(connection, StartOutbox.visible(outbox.cluster())));
   }
 
   /**
@@ -648,8 +656,7 @@ public final class Transactions extends WorkflowStarts {
         query(
             "failed starts",
             connection ->
-                StartTable.retry(
-                    connection, outbox.visible(connection, outbox.cluster()), workflowId));
+                StartTable.retry(connection, StartOutbox.visible(outbox.cluster()), workflowId));
     outbox.dispatchSignal().signal();
     return retriedCount;
   }

@@ -1,12 +1,10 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.RaftoralClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.UUID;
@@ -40,28 +38,5 @@ final class Release030 {
       insert.setLong(7, System.currentTimeMillis());
       insert.executeUpdate();
     }
-  }
-
-  /** Sends one batch of due starts to a cluster; returns its size. */
-  static int dispatch(Connection connection, RaftoralClient client) throws SQLException {
-    int sent = 0;
-    try (PreparedStatement select =
-            connection.prepareStatement(
-                "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ?"
-                    + " ORDER BY due_ms LIMIT 20 FOR UPDATE SKIP LOCKED");
-        PreparedStatement delete =
-            connection.prepareStatement("DELETE FROM raftoral_starts WHERE id = ?")) {
-      select.setLong(1, System.currentTimeMillis());
-      try (ResultSet resultSet = select.executeQuery()) {
-        while (resultSet.next()) {
-          client.start(resultSet.getString(3), resultSet.getString(2), resultSet.getString(4));
-          delete.setString(1, resultSet.getString(1));
-          delete.addBatch();
-          sent++;
-        }
-      }
-      delete.executeBatch();
-    }
-    return sent;
   }
 }

@@ -304,13 +304,11 @@ abstract class RestoreContract {
   }
 
   @Test
-  void stepsAreReportedWithoutMigration4() {
-    database.execute(
-        "ALTER TABLE raftoral_steps DROP COLUMN step_name",
-        "ALTER TABLE raftoral_steps DROP COLUMN request_id");
+  void stepsFromBeforeMigration4AreReported() {
     open("w");
     backUp();
     deposit("w", 1, 1);
+    database.execute("UPDATE raftoral_steps SET step_name = NULL, request_id = NULL");
     restore();
     reconcileAndResume("w");
   }

@@ -1,6 +1,7 @@
 package io.raftoral.transactions;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.Raftoral;
@@ -93,8 +94,14 @@ abstract class SharedTablesContract {
   }
 
   @BeforeEach
-  void createOldTables() throws IOException {
+  void createRequiredTables() throws IOException {
     database = new Database(source());
+    createOldTables();
+    migrate("-2");
+    migrate("-4");
+  }
+
+  private void createOldTables() throws IOException {
     dropTables();
     migrate("");
   }
@@ -137,8 +144,7 @@ abstract class SharedTablesContract {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aDispatcherLeavesTheStartsOfAnotherCluster(boolean sameName) throws IOException {
-    migrate("-2");
+  void aDispatcherLeavesTheStartsOfAnotherCluster(boolean sameName) {
     String prefix = "scoped-" + sameName + "-";
     RaftoralClient other = sameName ? otherShop : billing;
     Transactions ours = Transactions.of(source());
@@ -159,8 +165,7 @@ abstract class SharedTablesContract {
   }
 
   @Test
-  void aWriterWithoutADispatcherNamesItsClusterAndFailedStartsAreScoped() throws IOException {
-    migrate("-2");
+  void aWriterWithoutADispatcherNamesItsClusterAndFailedStartsAreScoped() {
     shop.start(echo, "conflict", 2).result();
     Transactions writer = Transactions.of(source()).withCluster("shop");
     start(writer, "conflict");
@@ -182,14 +187,11 @@ abstract class SharedTablesContract {
 
   @Test
   void overdueStartsOfAClusterWithoutDispatcherAreFound() throws Exception {
-    migrate("-2");
     start(Transactions.of(source()).withCluster("shpo"), "misspelled");
     startAsOldRelease("unscoped");
     database.execute("UPDATE raftoral_starts SET due_ms = 1");
     try (Connection connection = source().getConnection()) {
-      StartOutbox.Filter ownRows =
-          new StartOutbox(ClusterIdentity.UNKNOWN)
-              .visible(connection, new ClusterIdentity("shop", "1f"));
+      StartOutbox.Filter ownRows = StartOutbox.visible(new ClusterIdentity("shop", "1f"));
       assertThat(StartTable.neglectedClusters(connection, ownRows, Duration.ofMinutes(10)))
           .containsExactly(new ClusterIdentity("shpo", ""));
     }
@@ -219,29 +221,30 @@ abstract class SharedTablesContract {
   }
 
   @Test
-  void bothReleasesShareTheTablesBeforeAndAfterTheMigration() throws Exception {
-    Transactions current = Transactions.of(source());
-    startAsOldRelease("rolling-old-before");
-    try (StartDispatcher _ = current.dispatch(shop)) {
-      start(current, "rolling-new-before");
-      awaitRows(0);
-      migrate("-2");
-      startAsOldRelease("rolling-old-after");
+  void aDispatcherNamesTheMissingMigrationsAndThenSendsOldRows() throws Exception {
+    createOldTables();
+    Transactions transactions = Transactions.of(source());
+    startAsOldRelease("unmigrated");
+    assertThatThrownBy(() -> transactions.dispatch(shop))
+        .hasMessageContaining("run migration 2 and migration 4 as");
+    migrate("-2");
+    assertThatThrownBy(() -> transactions.dispatch(shop))
+        .hasMessageContaining("run migration 4 as");
+    assertThatThrownBy(
+            () ->
+                transactions.<Integer, RuntimeException>step(
+                    OnceContract.effect("shop-1f/early/1/1", true), Integer.class, _ -> 0))
+        .hasMessageContaining("run the migrations 1, 2 and 4");
+    migrate("-4");
+    try (StartDispatcher _ = transactions.dispatch(shop)) {
       awaitRows(0);
     }
-    start(current, "rolling-new-after");
-    assertThat(database.number("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'shop'"))
-        .as("starts record their cluster after the migration, without a restart")
-        .isEqualTo(1);
-    assertThat(
-            current.<Integer, RuntimeException>inTransaction(
-                connection -> Release030.dispatch(connection, shop)))
-        .isEqualTo(1);
-    assertThat(ids(shop, "rolling-")).hasSize(4);
+    assertThat(ids(shop, "unmigrated")).hasSize(1);
   }
 
   @Test
-  void createTablesUpgradesOldTablesAndKeepsTheirRows() throws SQLException {
+  void createTablesUpgradesOldTablesAndKeepsTheirRows() throws Exception {
+    createOldTables();
     Transactions transactions = Transactions.of(source());
     database.execute(
         "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES ('shop-1f/kept/1/1', '7', 1)");

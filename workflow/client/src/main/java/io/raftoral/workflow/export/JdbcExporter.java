@@ -89,10 +89,10 @@ public final class JdbcExporter implements HistoryExporter {
   private void insert(List<RunRow> rows) throws SQLException, IOException {
     try (Connection connection = database.getConnection();
         Transaction transaction = new Transaction(connection)) {
-      List<String> columns = prepare(connection);
-      try (PreparedStatement insert = connection.prepareStatement(RunRow.insert(columns))) {
+      prepare(connection);
+      try (PreparedStatement insert = connection.prepareStatement(RunRow.INSERT)) {
         for (RunRow row : rows) {
-          row.bind(insert, columns);
+          row.bind(insert);
           insert.addBatch();
         }
         insert.executeBatch();
@@ -110,8 +110,8 @@ public final class JdbcExporter implements HistoryExporter {
     }
   }
 
-  /** Configures the transaction, and returns the table's optional columns. */
-  private List<String> prepare(Connection connection) throws SQLException, IOException {
+  /** Configures the transaction, and checks or creates the table. */
+  private void prepare(Connection connection) throws SQLException, IOException {
     String product = connection.getMetaData().getDatabaseProductName();
     if (!product.equals("PostgreSQL")) {
       throw new SQLException("JdbcExporter needs PostgreSQL, but the database is " + product);
@@ -128,12 +128,14 @@ public final class JdbcExporter implements HistoryExporter {
           columns.add(column.getString(1));
         }
       }
-      if (!columns.isEmpty()) {
-        return RunRow.OPTIONAL_COLUMNS.stream().filter(columns::contains).toList();
+      if (columns.isEmpty()) {
+        create(statement, "raftoral_runs", "postgresql.sql");
+      } else if (!columns.containsAll(List.of("previous_run", "restored_from"))) {
+        throw new SQLException(
+            "the table raftoral_runs is out of date: run ALTER TABLE raftoral_runs"
+                + " ADD IF NOT EXISTS previous_run bigint, ADD IF NOT EXISTS restored_from text");
       }
-      create(statement, "raftoral_runs", "postgresql.sql");
     }
-    return RunRow.OPTIONAL_COLUMNS;
   }
 
   private void prepareParts(Connection connection) throws SQLException, IOException {

@@ -15,13 +15,9 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 
@@ -36,8 +32,13 @@ final class RunRow implements AutoCloseable {
   /** PostgreSQL closes the connection after a message of 1 GiB. */
   private static final long MAX_ROW_BYTES = (1L << 30) - (1 << 16);
 
-  /** The columns that a table of release 0.5.0 lacks. */
-  static final List<String> OPTIONAL_COLUMNS = List.of("previous_run", "restored_from");
+  static final String INSERT =
+      """
+      INSERT INTO raftoral_runs (history, cluster_id, run, workflow_id, type, version, status,
+        started_at, ended_at, parent_run, failure_type, failure_message,
+        headers, variables, input, result, original, previous_run, restored_from)
+      VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?::jsonb, ?::jsonb, ?::jsonb, ?::jsonb, ?, ?, ?)
+      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING""";
 
   private static final String REPLACEMENT = "\uFFFD";
 
@@ -50,7 +51,7 @@ final class RunRow implements AutoCloseable {
   private record Parameter(@Nullable Object value, int sqlType) {}
 
   private final List<Parameter> parameters = new ArrayList<>();
-  private final Map<String, Parameter> optional = new HashMap<>();
+
   private byte[] history = {};
   private @Nullable FileChannel spool;
   private long chars;
@@ -61,20 +62,6 @@ final class RunRow implements AutoCloseable {
    * JSON.
    */
   private boolean altered;
-
-  /** Returns the statement for a table with these optional columns. */
-  static String insert(List<String> columns) {
-    return String.format(
-        Locale.ROOT,
-        """
-      INSERT INTO raftoral_runs (history, cluster_id, run, workflow_id, type, version, status,
-        started_at, ended_at, parent_run, failure_type, failure_message,
-        headers, variables, input, result, original%s)
-      VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?::jsonb, ?::jsonb, ?::jsonb, ?::jsonb, ?%s)
-      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING""",
-        columns.isEmpty() ? "" : ", " + String.join(", ", columns),
-        ", ?".repeat(columns.size()));
-  }
 
   /** Reads a run, and returns its approximate size. */
   long read(FinishedRun run) throws IOException {
@@ -111,10 +98,8 @@ final class RunRow implements AutoCloseable {
     String result = run.resultJson();
     json(result == null ? null : RunJson.value(result));
     text(altered ? original(run) : null);
-    optional.put(
-        "previous_run",
-        new Parameter(run.previousRun() == 0 ? null : run.previousRun(), Types.BIGINT));
-    optional.put("restored_from", new Parameter(run.restoredFrom(), Types.VARCHAR));
+    add(run.previousRun() == 0 ? null : run.previousRun(), Types.BIGINT);
+    add(run.restoredFrom(), Types.VARCHAR);
     return history.length + chars;
   }
 
@@ -142,7 +127,7 @@ final class RunRow implements AutoCloseable {
     }
   }
 
-  void bind(PreparedStatement insert, List<String> columns) throws IOException, SQLException {
+  void bind(PreparedStatement insert) throws IOException, SQLException {
     if (spool == null) {
       insert.setBytes(1, history);
     } else if (needsParts()) {
@@ -151,8 +136,7 @@ final class RunRow implements AutoCloseable {
       insert.setBinaryStream(1, Channels.newInputStream(spool.position(0)), spool.size());
     }
     int index = 1;
-    for (Parameter each :
-        Stream.concat(parameters.stream(), columns.stream().map(optional::get)).toList()) {
+    for (Parameter each : parameters) {
       insert.setObject(++index, each.value, each.sqlType);
     }
   }
