@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -93,10 +93,15 @@ function consoleOf(name: string, child: ChildProcess): Promise<string> {
  */
 export async function startCluster(tokens: Record<string, string> = {}, roles: Record<string, string> = {}, size = 3): Promise<RealCluster> {
   const data = mkdtempSync(join(tmpdir(), 'raftoral-page-'));
-  const people = Object.entries(tokens).map(([name, token]) => (roles[name] ?? 'operator') + ' ' + name + ' ' + token + '\n');
-  const more = people.length === 0 ? [] : ['--console-tokens', join(data, 'tokens')];
-  writeFileSync(join(data, 'tokens'), people.join(''));
+  const people = Object.entries(tokens).map(([name, token]) => (roles[name] ?? 'operator') + ' token ' + name + ' ' + token + '\n');
+  const more = people.length === 0 ? [] : ['--access-file', join(data, 'access'), '--tls', join(data, 'certs')];
+  writeFileSync(join(data, 'access'), people.join(''));
   const addresses = (await freePorts(size)).map((port, i) => ({ name: 'n' + (i + 1), listen: '127.0.0.1:' + port }));
+  if (people.length > 0) {
+    // A node with an access file needs TLS on its own port.
+    const names = addresses.map(({ name }) => name).join(',');
+    execFileSync(COMMAND, ['certs', '--out', join(data, 'certs'), '--nodes', names], { env: { ...process.env, RAFTORAL_NO_BUILD: '1' } });
+  }
   const peers = addresses.map(({ name, listen }) => name + '=' + listen).join(',');
   const processes = addresses.map(({ name, listen }) => startNode(name, listen, peers, join(data, name), more));
   const close = async (): Promise<void> => {

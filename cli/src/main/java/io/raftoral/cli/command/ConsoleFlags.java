@@ -4,9 +4,12 @@ import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.Tls;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** The console and access control options of {@code node} and {@code console}. */
 public final class ConsoleFlags {
@@ -24,22 +27,6 @@ public final class ConsoleFlags {
         "Required for access from other hosts; see certs --console."
       })
   private @Nullable Path tls;
-
-  @Option(
-      names = "--console-tokens",
-      paramLabel = "FILE",
-      description =
-          "Access tokens, one per line as \"ROLE NAME TOKEN\". ROLE is operator, reader, starter or worker.")
-  private @Nullable Path tokens;
-
-  @Option(
-      names = "--console-readers",
-      paramLabel = "NAMES",
-      split = ",",
-      description =
-          "Names of client certificates that have read-only access to the console. All others are"
-              + " operators, so prefer --access-file.")
-  private List<String> readers = List.of();
 
   @Option(
       names = "--console-hosts",
@@ -61,6 +48,21 @@ public final class ConsoleFlags {
               + " see docs/access.md.")
   private @Nullable Path accessFile;
 
+  @Spec(Spec.Target.MIXEE)
+  private @Nullable CommandSpec command;
+
+  /** Ignoring these options would leave the console open. */
+  @Option(
+      names = {"--console-tokens", "--console-readers"},
+      arity = "0..1",
+      hidden = true)
+  void refuseRemovedOption(String value) {
+    throw new ParameterException(
+        Objects.requireNonNull(command).commandLine(),
+        "--console-tokens and --console-readers were removed: use --access-file, with lines such as"
+            + " \"operator token NAME TOKEN\" and \"reader certificate NAME\". A node then needs --tls; see docs/access.md");
+  }
+
   /** Returns the value of {@code --access-file}. */
   public @Nullable Path accessFile() {
     return accessFile;
@@ -68,12 +70,6 @@ public final class ConsoleFlags {
 
   /** Returns the options of a console that listens on the given address. */
   public ConsoleOptions options(String listen) {
-    return new ConsoleOptions(
-        listen,
-        tls == null ? null : Tls.in(tls, CERTIFICATE),
-        tokens,
-        Set.copyOf(readers),
-        hosts,
-        values);
+    return new ConsoleOptions(listen, tls == null ? null : Tls.in(tls, CERTIFICATE), hosts, values);
   }
 }

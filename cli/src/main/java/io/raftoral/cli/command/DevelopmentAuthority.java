@@ -3,7 +3,7 @@ package io.raftoral.cli.command;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.CertificateProblemException;
 import io.raftoral.transport.tls.TlsFiles;
-import io.raftoral.workflow.base.TextInput;
+import io.raftoral.workflow.base.Texts;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigInteger;
@@ -128,7 +128,8 @@ final class DevelopmentAuthority {
 
   private static <T> T read(Path file, String label, Class<T> type)
       throws IOException, CertificateProblemException {
-    try (PEMParser parser = new PEMParser(new StringReader(TextInput.read(file)))) {
+    try (PEMParser parser =
+        new PEMParser(new StringReader(Texts.fromUtf8(Files.readAllBytes(file))))) {
       for (Object each = parser.readObject(); each != null; each = parser.readObject()) {
         if (type.isInstance(each)) {
           return type.cast(each);

@@ -1,13 +1,16 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.JsonProblem;
-import io.raftoral.workflow.base.TextInput;
 import io.raftoral.workflow.payload.Envelopes;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.JsonNode;
@@ -80,20 +83,37 @@ final class Json {
     try {
       json =
           text.equals("-")
-              ? TextInput.decode(System.in.readAllBytes())
-              : text.startsWith("@") ? TextInput.read(Path.of(text.substring(1))) : text;
-    } catch (TextInput.NotTextException e) {
+              ? read(System.in.readAllBytes())
+              : text.startsWith("@") ? read(Files.readAllBytes(Path.of(text.substring(1)))) : text;
+    } catch (JacksonException e) {
       throw new UsageException(
           option
-              + ": "
+              + " is not valid JSON: "
               + (text.equals("-") ? "standard input" : text.substring(1))
+              + (e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr())
               + ": "
-              + e.getMessage());
+              + JsonProblem.of(e));
     } catch (IOException | InvalidPathException e) {
       throw new UsageException(option + ": cannot read " + text + ": " + e);
     }
     check(option, json);
     return json;
+  }
+
+  /** Returns the JSON in these bytes, with its numbers as they are spelled. */
+  private static String read(byte[] bytes) {
+    ByteArrayOutputStream json = new ByteArrayOutputStream();
+    try (JsonParser in = JsonMapper.shared().createParser(bytes);
+        JsonGenerator out = JsonMapper.shared().createGenerator(json)) {
+      while (in.nextToken() != null) {
+        if (in.currentToken().isNumeric()) {
+          out.writeNumber(in.getString());
+        } else {
+          out.copyCurrentEvent(in);
+        }
+      }
+    }
+    return json.toString(StandardCharsets.UTF_8);
   }
 
   /**

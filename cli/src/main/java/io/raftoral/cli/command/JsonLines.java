@@ -1,7 +1,5 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.workflow.base.TextInput;
-import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -75,7 +73,7 @@ final class JsonLines implements AutoCloseable {
     }
     Path file = Path.of(argument.substring(1));
     if (Files.isRegularFile(file)) {
-      return () -> new BufferedInputStream(Files.newInputStream(file));
+      return () -> Files.newInputStream(file);
     }
     try (InputStream pipe = Files.newInputStream(file)) {
       return buffered(pipe);
@@ -110,14 +108,11 @@ final class JsonLines implements AutoCloseable {
 
   private void rewind() throws IOException {
     close();
-    InputStream in = source.open();
-    in.mark(2);
-    CharsetDecoder decoder = TextInput.charset(in.readNBytes(2)).newDecoder();
-    in.reset();
+    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
     decoder.onMalformedInput(CodingErrorAction.REPLACE).replaceWith(INVALID);
     reader =
         new LineNumberReader(
-            new InputStreamReader(in, decoder) {
+            new InputStreamReader(source.open(), decoder) {
               @Override
               public int read(char[] buffer, int offset, int length) throws IOException {
                 if (charsSinceLine > MAX_BYTES) {
@@ -135,13 +130,14 @@ final class JsonLines implements AutoCloseable {
     for (String text = reader.readLine(); text != null; text = reader.readLine()) {
       charsSinceLine = 0;
       int number = reader.getLineNumber();
-      if (text.contains(INVALID)) {
-        throw new UsageException("--input: line " + number + " is not text: save it as UTF-8");
+      if (text.contains(INVALID) || text.startsWith("\ufeff")) {
+        throw new UsageException(
+            "--input: line "
+                + number
+                + " is not plain text: save it as UTF-8 without a byte order mark");
       }
-      // Concatenated files have a byte-order mark on later lines too.
-      String json = text.startsWith("\ufeff") ? text.substring(1) : text;
-      if (!json.isBlank()) {
-        return new Line(number, json);
+      if (!text.isBlank()) {
+        return new Line(number, text);
       }
     }
     return null;

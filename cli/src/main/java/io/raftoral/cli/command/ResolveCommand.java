@@ -131,11 +131,15 @@ final class ResolveCommand implements Callable<Integer> {
 
   private List<String> select(RaftoralClient client, Set<String> held) {
     if (file != null) {
-      return WorkflowIdFile.readUnambiguous(
-          file,
-          held::contains,
-          id -> RecoveryCommands.findRun(client, id) != null,
-          line -> screen.err().println(line + ": not held"));
+      List<String> listed =
+          WorkflowIdFile.read(
+              file,
+              id -> held.contains(id) || RecoveryCommands.findRun(client, id) != null,
+              _ -> {});
+      listed.stream()
+          .filter(id -> !held.contains(id))
+          .forEach(id -> screen.err().println(id + ": not held"));
+      return listed.stream().filter(held::contains).toList();
     }
     List<String> unknown = ids.stream().filter(id -> !held.contains(id)).toList();
     if (!unknown.isEmpty()) {

@@ -1,143 +1,91 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.workflow.base.TextInput;
 import io.raftoral.workflow.base.Texts;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reads workflow IDs, one per line, as editors, SQL clients and spreadsheets save them. An ID may
- * contain any character, so a line can have several readings.
+ * Reads workflow IDs, one per line and exactly as written. A line that is no existing ID is refused
+ * if it may stand for another ID, because that workflow would be resumed by mistake.
  */
 final class WorkflowIdFile {
   private static final int MAX_ID_BYTES = 256;
-  private static final Pattern PADDING =
-      Pattern.compile("^[\\h\\p{Cc}\\p{Cf}]+|[\\h\\p{Cc}\\p{Cf}]+$");
-  private static final Pattern QUOTED = Pattern.compile("([\"'])(.*)\\1[,;]?");
-  private static final Pattern COMMENT = Pattern.compile("[\"']?(#|--|//)");
-  private static final Pattern CELL = Pattern.compile("(?:\"[^\"]*+\"|[^,;|\t])++");
+  private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}&&[^ ]]|^ | $");
+  private static final Pattern QUOTED = Pattern.compile("[\"“”]|^['‘]|[,;]$");
+  private static final Pattern WORD = Pattern.compile("[^ ,;|'#]+");
 
   private WorkflowIdFile() {}
 
   /**
-   * Returns every plausible ID, because holding too many does no harm. Passes each line that names
-   * no existing ID to {@code unknown}.
+   * Returns the IDs, including those that do not exist, which it also passes to {@code unknown}.
+   *
+   * @throws UsageException if a line is refused
    */
   static List<String> read(Path file, Predicate<String> exists, Consumer<String> unknown) {
+    List<String> lines = lines(file);
+    Set<String> listed = Set.copyOf(lines);
     Set<String> ids = new LinkedHashSet<>();
-    for (String line : lines(file)) {
-      List<String> whole = valid(Stream.of(line, trimmed(line), unquoted(line)));
-      boolean found = whole.stream().anyMatch(exists);
-      if (found || !trimmed(line).isEmpty()) {
-        List<String> fields = found ? List.of() : fields(line).stream().filter(exists).toList();
-        if (!found && fields.isEmpty()) {
-          if (whole.isEmpty()) {
-            throw new UsageException(
-                file + " has a line that is too long for a workflow ID: " + Texts.cut(line, 40));
-          }
-          unknown.accept(trimmed(line));
-        }
-        ids.addAll(whole);
-        ids.addAll(fields);
-      }
-    }
-    return List.copyOf(ids);
-  }
-
-  /**
-   * Returns the held IDs for an action that cannot be undone. A line names at most one workflow: as
-   * a whole, in one of its cells, or in its first word.
-   *
-   * @throws UsageException if it is unclear whether a line means an existing ID, or which
-   */
-  static List<String> readUnambiguous(
-      Path file, Predicate<String> isHeld, Predicate<String> hasRun, Consumer<String> unknown) {
-    Predicate<String> exists = isHeld.or(hasRun);
-    Set<String> ids = new LinkedHashSet<>();
-    for (String line : lines(file)) {
-      List<String> named = existing(Stream.of(line, trimmed(line), unquoted(line)), exists);
-      if (named.isEmpty() && !COMMENT.matcher(trimmed(line)).lookingAt()) {
-        List<String> cells =
-            existing(CELL.matcher(line).results().map(cell -> unquoted(cell.group())), exists);
-        named = cells.isEmpty() ? existing(fields(line).stream(), exists) : cells;
-        String firstWord = unquoted(trimmed(line).split("\\h", 2)[0]);
-        if (!cells.isEmpty() && !trimmed(line).startsWith(cells.getFirst())) {
-          // The separator may be part of a note that follows another ID.
-          named = existing(Stream.concat(Stream.of(firstWord), cells.stream()).distinct(), exists);
-        }
-        if (named.size() > 1 || named.size() > cells.size() && !named.contains(firstWord)) {
+    for (int i = 0; i < lines.size(); i++) {
+      String line = lines.get(i);
+      if (isValid(line) && exists.test(line)) {
+        ids.add(line);
+      } else if (!line.isBlank()) {
+        String problem = problem(line, id -> !listed.contains(id) && exists.test(id));
+        if (problem != null) {
           throw new UsageException(
-              "nothing was resolved: "
-                  + file
-                  + " has a line that may or may not mean "
-                  + named
-                  + ". Write one ID per line: "
-                  + Texts.cut(line, 100));
+              "nothing was resumed or resolved: %s, line %d %s. Write one ID per line, and nothing else"
+                  .formatted(file, i + 1, problem));
         }
-      }
-      // A hold also covers the padded and quoted spellings of an ID, which have no run.
-      List<String> spellings = new ArrayList<>();
-      for (String id : named) {
-        spellings.add(id);
-        if (named.size() > 1 && hasRun.test(id)) {
-          break;
-        }
-      }
-      spellings.removeIf(isHeld.negate());
-      ids.addAll(spellings);
-      if (spellings.isEmpty() && !trimmed(line).isEmpty()) {
-        unknown.accept(trimmed(line));
+        ids.add(line);
+        unknown.accept(line);
       }
     }
     return List.copyOf(ids);
   }
 
-  private static List<String> existing(Stream<String> ids, Predicate<String> exists) {
-    return valid(ids).stream().filter(exists).toList();
+  private static boolean isValid(String id) {
+    return !id.isEmpty() && id.getBytes(StandardCharsets.UTF_8).length <= MAX_ID_BYTES;
+  }
+
+  private static @Nullable String problem(String line, Predicate<String> isUnlistedRun) {
+    if (!isValid(line)) {
+      return "is too long for a workflow ID";
+    } else if (INVISIBLE.matcher(line).find()) {
+      return "has an invisible character, or a space at its start or end";
+    } else if (QUOTED.matcher(line).find()) {
+      return "has quotes, or ends in a separator";
+    }
+    var words = WORD.matcher(line).results().toList();
+    for (int first = 0; first < words.size(); first++) {
+      for (var last : words.subList(first, words.size())) {
+        String part = line.substring(words.get(first).start(), last.end());
+        if (isUnlistedRun.test(part)) {
+          return "is not the ID of a run, but contains the ID \"" + part + "\"";
+        }
+      }
+    }
+    return null;
   }
 
   static List<String> lines(Path file) {
     try {
-      return TextInput.read(file).lines().toList();
+      return Texts.fromUtf8(Files.readAllBytes(file)).lines().toList();
     } catch (IOException e) {
       throw new UsageException(
-          "nothing was resumed: cannot read "
+          "nothing was resumed or resolved: cannot read "
               + file
               + ": "
-              + (e instanceof TextInput.NotTextException ? e.getMessage() : e));
+              + (e instanceof CharConversionException ? e.getMessage() : e));
     }
-  }
-
-  private static List<String> fields(String line) {
-    return valid(
-        Stream.of("[,;|\t]", "[,;|\\h]")
-            .flatMap(separator -> Stream.of(line.split(separator, -1)))
-            .map(WorkflowIdFile::unquoted));
-  }
-
-  private static List<String> valid(Stream<String> ids) {
-    return ids.filter(
-            id -> !id.isEmpty() && id.getBytes(StandardCharsets.UTF_8).length <= MAX_ID_BYTES)
-        .distinct()
-        .toList();
-  }
-
-  private static String trimmed(String text) {
-    return PADDING.matcher(text).replaceAll("");
-  }
-
-  private static String unquoted(String text) {
-    Matcher quoted = QUOTED.matcher(trimmed(text));
-    return quoted.matches() ? quoted.group(2).replace("\"\"", "\"") : trimmed(text);
   }
 }

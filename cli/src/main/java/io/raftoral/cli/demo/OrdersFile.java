@@ -3,7 +3,6 @@ package io.raftoral.cli.demo;
 import io.raftoral.cli.text.JsonProblem;
 import io.raftoral.examples.orders.Order;
 import io.raftoral.examples.orders.OrderStatus;
-import io.raftoral.workflow.base.TextInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -54,13 +53,11 @@ final class OrdersFile {
     if (Files.isDirectory(file)) {
       throw new OrdersFileException(file + ": is a directory, not a file of orders");
     }
-    try (JsonParser json = JsonMapper.shared().createParser(TextInput.read(file))) {
+    try (JsonParser json = JsonMapper.shared().createParser(Files.readAllBytes(file))) {
       return new OrdersFile(file.toString(), json).orders();
     } catch (NoSuchFileException e) {
       throw new OrdersFileException(file + ": no such file");
-    } catch (TextInput.NotTextException e) {
-      throw new OrdersFileException(e.in(file.toString()));
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       throw new OrdersFileException(file + ": cannot be read: " + e.getMessage());
     }
   }

@@ -18,7 +18,7 @@ class DurationArgumentTest {
     System.setErr(new PrintStream(errors, true, StandardCharsets.UTF_8));
     try {
       DurationArgument argument = new DurationArgument();
-      assertThat(argument.convert("2w")).isEqualTo(argument.convert("P2W")).hasDays(14);
+      assertThat(argument.convert("2w")).hasDays(14);
       assertThat(argument.convert("1M")).isEqualTo(argument.convert("1m")).hasMinutes(1);
       assertThat(Times.argument("--from", "2M")).isBefore(Instant.now());
       assertThat(new PutQueueCommand.RateArgument().convert("5/3M").period()).hasMinutes(3);

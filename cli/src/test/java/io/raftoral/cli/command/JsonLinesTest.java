@@ -26,7 +26,7 @@ class JsonLinesTest {
   }
 
   @Test
-  void valuesRepeatAsSpelledWithTheirLineNumbersInEveryEncoding() throws IOException {
+  void valuesRepeatAsSpelledWithTheirLineNumbers() throws IOException {
     List<String> values = List.of("1.50", "{\"a\": \"é😀\u2028\"}", '"' + "x".repeat(9_000) + '"');
     for (int seed = 0; seed < 100; seed++) {
       Random random = new Random(seed);
@@ -41,12 +41,8 @@ class JsonLinesTest {
           expected.add(new Line(lines.size(), lines.getLast()));
         }
       }
-      String text =
-          "\ufeff".repeat(random.nextInt(2))
-              + String.join(newline, lines)
-              + newline.repeat(random.nextInt(2));
-      Charset charset = List.of(UTF_8, UTF_16LE, UTF_16BE).get(random.nextInt(3));
-      try (JsonLines inputs = new JsonLines(file(text, charset))) {
+      String text = String.join(newline, lines) + newline.repeat(random.nextInt(2));
+      try (JsonLines inputs = new JsonLines(file(text, UTF_8))) {
         for (int i = 0; i < 3 * expected.size(); i++) {
           assertThat(inputs.next())
               .as("seed %d", seed)
@@ -62,7 +58,11 @@ class JsonLinesTest {
         .hasMessageContaining("line 3 is not valid");
     assertThatThrownBy(() -> new JsonLines("1\n2 3")).hasMessageContaining("line 2 is not valid");
     assertThatThrownBy(() -> new JsonLines(file("1\n\"é\"\n", ISO_8859_1)))
-        .hasMessageContaining("line 2 is not text");
+        .hasMessageContaining("line 2 is not plain text");
+    for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
+      assertThatThrownBy(() -> new JsonLines(file("\ufeff1", charset)))
+          .hasMessageContainingAll("line 1", "without a byte order mark");
+    }
   }
 
   @Test
@@ -90,6 +90,22 @@ class JsonLinesTest {
     try (JsonLines inputs = new JsonLines(file("1", UTF_8))) {
       var _ = file("", UTF_8);
       assertThatThrownBy(inputs::next).hasMessageContaining("emptied");
+    }
+  }
+
+  @Test
+  void aSingleValueKeepsItsNumbersAndTextInEveryUnicodeEncoding() throws IOException {
+    String json = "{\"a\":[1.50,-0.0,1e400,12345678901234567890.1],\"é\":\"😀\\uD800x\"}";
+    for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
+      for (String mark : List.of("", "\ufeff")) {
+        String read = Json.argument("--input", file(mark + json, charset));
+        assertThat(read).contains("[1.50,-0.0,1e400,12345678901234567890.1]");
+        assertThat(Json.payload(read)).isEqualTo(Json.payload(json));
+      }
+    }
+    for (String invalid : List.of("[\n\"é\"]", "1\n2", "[1", "")) {
+      assertThatThrownBy(() -> Json.argument("--input", file(invalid, ISO_8859_1)))
+          .isInstanceOf(UsageException.class);
     }
   }
 }

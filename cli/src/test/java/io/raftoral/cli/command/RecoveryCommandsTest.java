@@ -274,6 +274,9 @@ class RecoveryCommandsTest {
       assertThat(recovery(node, "status").out()).contains("held workflows    all", "from run 2");
 
       Files.writeString(ids, "\uFEFFa\r\nb c\n\n");
+      assertThat(recovery(node, "resume", "--except=" + ids).err())
+          .contains("nothing was resumed", "line 1", "byte order mark");
+      Files.writeString(ids, "a\r\nb c\n\n");
       assertThat(recovery(node, "resume", "--except=" + ids).out()).contains("held workflows    2");
       assertThat(recovery(node, "held").out().lines()).containsExactly("a", "b c");
       assertThat(CommandResult.of("workflow", "describe", "a", "--peers", node.address()).out())
@@ -299,13 +302,11 @@ class RecoveryCommandsTest {
           List.of("o-1,o-2", "keep o-4", "o-1 duplicates o-2", "o-1 # keep its twin, o-2")) {
         Files.writeString(file, "o-3\n" + ambiguous);
         assertThat(recovery(node, "resolve", "--terminate", "--ids=" + file).err())
-            .contains("nothing was resolved", ambiguous);
+            .contains("nothing was resumed or resolved", "line 2");
       }
       assertThat(node.client().recovery().heldIds()).hasSameSizeAs(all);
 
-      Files.writeString(
-          file,
-          "id,note\n# o-4\n#7,o-4\n--\to-4\no-1,duplicate of o-2\n7;\"o-3\";\"see, o-2, too\"\n o-5\r\no-6 refunded\no-2 #2\n'o-4'");
+      Files.writeString(file, "id\no-1\no-3\no-5\r\no-6\no-2 #2\n'o-4'");
       for (int repetition = 0; repetition < 2; repetition++) {
         assertThat(recovery(node, "resolve", "--terminate", "--ids=" + file).exitCode()).isZero();
         assertThat(node.client().recovery().heldIds()).containsExactly("o-2", "o-4");

@@ -1,7 +1,5 @@
 package io.raftoral.cli.command;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,7 +19,7 @@ class RecoveryFilesTest {
           "%s",
           " %s",
           "%s\t\r",
-          "\ufeff%s\u00a0",
+          "\u200b%s\u00a0",
           "\"%s\"",
           "'%s',",
           "7;%s;12/31/2026",
@@ -31,8 +29,7 @@ class RecoveryFilesTest {
   @TempDir private Path directory;
 
   private Path file(String text) throws IOException {
-    return Files.writeString(
-        directory.resolve("file"), text, random.nextBoolean() ? UTF_8 : UTF_16);
+    return Files.writeString(directory.resolve("file"), text);
   }
 
   private String text(String alphabet) {
@@ -44,16 +41,10 @@ class RecoveryFilesTest {
   }
 
   @Test
-  void idsAndKeysAreFoundHoweverTheyWereSaved() throws IOException {
+  void keysAreFoundInAnyColumn() throws IOException {
     for (int i = 0; i < 500; i++) {
       String form = FORMS.get(i % FORMS.size());
       String id = "c" + text(i % 2 == 0 ? "a1-/.%ü" : "a1 :") + "x";
-      List<String> unknown = new ArrayList<>();
-      assertThat(
-              WorkflowIdFile.read(
-                  file(" id\n" + form.replace("%s", id) + "\n \n"), id::equals, unknown::add))
-          .contains(id, " id", "id");
-      assertThat(unknown).containsExactly("id");
       String key = "shop-1f/" + id + "/17/" + (i % 5 == 0 ? "3.0.4" : "4");
       assertThat(
               OperationRecords.read(
@@ -68,7 +59,7 @@ class RecoveryFilesTest {
   @Test
   void anExistingIdIsAlwaysReadLiterally() throws IOException {
     for (int i = 0; i < 500; i++) {
-      String id = " " + text("a\"',;|\t \\\0");
+      String id = " " + text("a\"',;|\t \\");
       assertThat(WorkflowIdFile.read(file("first\n" + id), id::equals, _ -> {})).contains(id);
     }
   }
@@ -93,5 +84,38 @@ class RecoveryFilesTest {
                 OperationRecords.read(
                     file("order-7,100"), "shop", "1f", keys -> keys.subList(0, 1)))
         .hasMessageContaining("no operation key");
+  }
+
+  @Test
+  void aLineThatMayStandForAnotherIdIsRefused() {
+    for (String id : List.of("o-1", "b c", "a,b")) {
+      for (String form :
+          List.of(
+              " %s",
+              "%s\t",
+              "\ufeff%s",
+              "%s\u00a0",
+              "%s\u200b",
+              "%s\0",
+              "\"%s\"",
+              "'%s',",
+              "7;%s;x",
+              "7 | %s | x",
+              "%s # paid",
+              "%s#paid")) {
+        assertThatThrownBy(
+                () -> WorkflowIdFile.read(file("id\n" + form.formatted(id)), id::equals, _ -> {}))
+            .as(form)
+            .hasMessageContainingAll("nothing was resumed", "line 2");
+      }
+    }
+  }
+
+  @Test
+  void idsWithoutARunAreListedAndKept() throws IOException {
+    List<String> unknown = new ArrayList<>();
+    assertThat(WorkflowIdFile.read(file("a\r\n\r\nit's late\r\na b"), "a"::equals, unknown::add))
+        .containsExactly("a", "it's late", "a b");
+    assertThat(unknown).containsExactly("it's late", "a b");
   }
 }

@@ -113,7 +113,7 @@ class OrdersFileTest {
 
     assertThatThrownBy(() -> OrdersFile.read(file))
         .hasMessageContaining(":1:")
-        .hasMessageContaining("not valid UTF-8");
+        .hasMessageContaining("Invalid UTF-8");
   }
 
   @Test

@@ -66,7 +66,7 @@ class RecoveryReviewTest {
     try (var _ = service.transactions.dispatch(client)) {
       until(() -> service.query("SELECT id FROM raftoral_starts").isEmpty());
     }
-    Files.writeString(directory.resolve("held.txt"), " added");
+    Files.writeString(directory.resolve("held.txt"), "added");
     assertThat(reconcile())
         .isEqualTo(reconcile())
         .containsPattern("LOST +database: book = \"b\"  at 2.*/undo/")
@@ -113,7 +113,7 @@ class RecoveryReviewTest {
           .containsExactly("a", "b", "c", "paid a", "paid b", "paid c");
     }
     assertThat(service.ledger().get("it's done")).containsExactly("a", "b", "paid a", "paid b");
-    assertThat(client.recovery().heldIds()).containsExactly(" added", "added");
+    assertThat(client.recovery().heldIds()).containsExactly("added", "added");
     assertThatThrownBy(
             () -> ((ProtocolRecovery) client.recovery()).discardMessages("untouched", List.of("1")))
         .hasMessageContaining("may already be running");

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.DatabaseServer;
+import io.raftoral.transport.testing.TestAuthority;
+import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.Completion;
@@ -23,6 +25,7 @@ import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
@@ -94,6 +97,7 @@ class SecretsIT {
           .withQuery("echo", String.class, String.class, (_, value) -> value);
 
   @TempDir private Path directory;
+  @TempDir private Path certificates;
   @AutoClose private SeaweedFs server;
   @AutoClose private S3Client s3;
   @AutoClose private final HttpClient http = HttpClient.newHttpClient();
@@ -129,10 +133,14 @@ class SecretsIT {
 
   @Test
   void noEntryPointLeavesPlaintextAnywhere() throws Exception {
-    Path tokens =
+    TestAuthority authority = new TestAuthority(certificates);
+    var _ = authority.issue(CertificateIdentity.node("secrets", "n1"), Duration.ofDays(1));
+    var _ = authority.issue(CertificateIdentity.client("secrets", "app"), Duration.ofDays(1));
+    Path access =
         Files.writeString(
-            directory.resolve("tokens"),
-            "operator mia operator-0123456789abcdef\nworker w worker-0123456789abcdef\n");
+            directory.resolve("access"),
+            "operator certificate app\n"
+                + "operator token mia operator-0123456789abcdef\nworker token w  worker-0123456789abcdef\n");
     PrintStream originalLog = System.err;
     try (DatabaseServer postgres = DatabaseServer.postgres();
         PrintStream log = new PrintStream(directory.resolve("log").toFile(), UTF_8)) {
@@ -141,7 +149,10 @@ class SecretsIT {
       try (RaftoralNode node =
           node()
               .valueCodec(CODEC)
-              .console(ConsoleOptions.on("127.0.0.1:0").withTokens(tokens))
+              .console(ConsoleOptions.on("127.0.0.1:0"))
+              .cluster("secrets")
+              .tls(Tls.in(certificates, "n1"))
+              .accessFile(access)
               .exporter("jdbc", database.exporter())
               .exporter("lines", JsonLinesExporter.of(bucket))
               .start()) {
@@ -190,6 +201,7 @@ class SecretsIT {
     ClientOptions options =
         ClientOptions.of(List.of(node.address()))
             .withTimeout(MAX_WAIT)
+            .withTls(Tls.in(certificates, "app"))
             .withValueCodec(sender.contains("keys") ? CODEC : null);
     String json = '"' + value + '"';
     if (sender.equals("http")) {

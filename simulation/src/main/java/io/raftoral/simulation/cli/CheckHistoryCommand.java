@@ -5,9 +5,10 @@ import io.raftoral.simulation.jepsen.JepsenHistory.CasRegister;
 import io.raftoral.simulation.linearizability.LinearizabilityChecker;
 import io.raftoral.simulation.linearizability.LinearizabilityChecker.CheckResult;
 import io.raftoral.simulation.linearizability.Model.Operation;
-import io.raftoral.workflow.base.TextInput;
+import io.raftoral.workflow.base.Texts;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -70,7 +71,7 @@ public final class CheckHistoryCommand implements Callable<Integer> {
   private int check(Path file) {
     try {
       List<Operation<CasRegister.Call, String>> operations =
-          JepsenHistory.read(TextInput.read(file));
+          JepsenHistory.read(Texts.fromUtf8(Files.readAllBytes(file)));
       CheckResult result =
           new LinearizabilityChecker(budget).check(new CasRegister(initial), operations);
       console.println(

@@ -2,7 +2,6 @@ package io.raftoral.simulation.generator;
 
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan;
-import io.raftoral.workflow.base.TextInput;
 import io.raftoral.workflow.payload.AbsentPrimitives;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,7 +60,9 @@ public final class PlanJson {
    */
   public static SimPlan read(Path file) {
     try {
-      return read(TextInput.read(file));
+      return MAPPER.readValue(Files.readAllBytes(file), SimPlan.class);
+    } catch (JacksonException e) {
+      throw new IllegalArgumentException("not a simulation plan: " + e.getOriginalMessage(), e);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read plan " + file + ": " + e.getMessage(), e);
     }

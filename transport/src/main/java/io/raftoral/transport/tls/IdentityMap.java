@@ -27,10 +27,7 @@ record IdentityMap(Map<String, Set<CertificateIdentity>> identities, List<String
   static IdentityMap read(Path file) {
     String text;
     try {
-      // Names are ASCII. Removing NUL bytes and the byte-order mark also handles UTF-16.
-      text =
-          new String(TlsFiles.bytes(file), StandardCharsets.ISO_8859_1)
-              .replaceAll("\0|^[\\x80-\\xff]{2,3}", "");
+      text = new String(TlsFiles.bytes(file), StandardCharsets.UTF_8);
     } catch (CertificateProblemException unreadable) {
       return new IdentityMap(
           Map.of(),
@@ -56,6 +53,9 @@ record IdentityMap(Map<String, Set<CertificateIdentity>> identities, List<String
   }
 
   private void add(String line) {
+    if (line.chars().anyMatch(c -> c == 0 || c == 0xFEFF || c == 0xFFFD)) {
+      throw new IllegalArgumentException("the line is not plain text: " + TlsFiles.SAVE_AS_UTF_8);
+    }
     Matcher fields = LINE.matcher(line);
     if (!fields.matches()) {
       throw new IllegalArgumentException(

@@ -35,6 +35,8 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
   /** Larger than any plausible certificate bundle. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
+  static final String SAVE_AS_UTF_8 = "save it as UTF-8 without a byte order mark";
+
   private static final String CERTIFICATE = "CERTIFICATE";
   private static final String PRIVATE_KEY = "PRIVATE KEY";
 
@@ -134,9 +136,18 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
   }
 
   private static List<Block> blocks(Path file) throws CertificateProblemException {
-    // PEM is ASCII. Stripping NUL bytes also handles UTF-16 files, which PowerShell writes.
-    Matcher matcher =
-        BLOCK.matcher(new String(bytes(file), StandardCharsets.ISO_8859_1).replace("\0", ""));
+    String text = new String(bytes(file), StandardCharsets.UTF_8);
+    // Text outside a block is ignored, which would drop a certificate that was appended as UTF-16.
+    int nul = text.indexOf('\0');
+    if (nul >= 0) {
+      throw new CertificateProblemException(
+          file
+              + ":"
+              + text.substring(0, nul + 1).lines().count()
+              + ": expected PEM, but the line is not plain text: "
+              + SAVE_AS_UTF_8);
+    }
+    Matcher matcher = BLOCK.matcher(text);
     List<Block> blocks = new ArrayList<>();
     while (matcher.find()) {
       if (!matcher.group(1).equals(matcher.group(3))) {

@@ -7,6 +7,7 @@ import io.raftoral.transport.testing.TestAuthority;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Random;
@@ -25,8 +26,7 @@ class IdentityMapTest {
   @BeforeEach
   void load() throws Exception {
     authority = new TestAuthority(directory);
-    file =
-        Files.writeString(directory.resolve("raftoral-identities"), LINES, StandardCharsets.UTF_16);
+    file = Files.writeString(directory.resolve("raftoral-identities"), LINES);
     context = TlsContext.load(authority.issueFor("n1", "A.example.com", "shared.example.com"));
   }
 
@@ -88,5 +88,18 @@ class IdentityMapTest {
       assertThatThrownBy(() -> map.identify(unlisted))
           .isInstanceOf(CertificateProblemException.class);
     }
+  }
+
+  @Test
+  void utf16IsRefusedWithItsLine() throws Exception {
+    Files.writeString(file, LINES, StandardCharsets.UTF_16LE);
+    assertThat(IdentityMap.read(file).identities()).isEmpty();
+    assertThat(IdentityMap.read(file).problems().getFirst()).contains("identities:1", "as UTF-8");
+
+    Path bundle = directory.resolve("ca.pem");
+    String pem = Files.readString(bundle);
+    Files.writeString(bundle, pem, StandardCharsets.UTF_16LE, StandardOpenOption.APPEND);
+    assertThatThrownBy(() -> TlsFiles.certificates(bundle))
+        .hasMessageContainingAll("ca.pem:" + (pem.lines().count() + 1), "as UTF-8");
   }
 }

@@ -1,7 +1,9 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.base.TextInput;
+import io.raftoral.workflow.base.Texts;
+import java.io.CharConversionException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Base64;
@@ -86,9 +88,10 @@ public final class EncryptionKeys {
   public static EncryptionKeys read(Path file) {
     String content;
     try {
-      content = TextInput.read(file);
-    } catch (TextInput.NotTextException notText) {
-      throw new ConfigurationException("encryption keys: " + notText.in(file.toString()), notText);
+      content = Texts.fromUtf8(Files.readAllBytes(file));
+    } catch (CharConversionException notText) {
+      throw new ConfigurationException(
+          "encryption keys: " + file + ", " + notText.getMessage(), notText);
     } catch (IOException failed) {
       throw new ConfigurationException(
           "encryption keys: " + file + " cannot be read: " + failed, failed);

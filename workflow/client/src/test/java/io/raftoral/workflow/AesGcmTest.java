@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -124,19 +123,17 @@ class AesGcmTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void aKeyFileIsReadInEveryWindowsUnicodeEncoding(String charset, @TempDir Path directory)
+  void aKeyFileWithAByteOrderMarkIsRejectedWithoutItsKey(String charset, @TempDir Path directory)
       throws IOException {
-    String old = Base64.getEncoder().encodeToString(key(32, 1));
-    String lines = "encrypt k1 " + old + "\r\n\r\n# für später\r\ndecrypt k2 " + old + "\r\n";
-    for (String byteOrderMark : List.of("", "\ufeff")) {
-      Path file =
-          Files.writeString(
-              directory.resolve("keys"), byteOrderMark + lines, Charset.forName(charset));
-      EncryptionKeys read = EncryptionKeys.read(file);
-      assertThat(read.encrypting()).isEqualTo("k1");
-      assertThat(read.ids()).containsExactly("k1", "k2");
-      assertThat(read.key("k2")).isEqualTo(key(32, 1));
-    }
+    String key = Base64.getEncoder().encodeToString(key(32, 1));
+    String lines = "encrypt k1 " + key + "\r\n# für später\r\n";
+    Path file = Files.writeString(directory.resolve("keys"), lines);
+    assertThat(EncryptionKeys.read(file).key("k1")).isEqualTo(key(32, 1));
+    Files.writeString(file, "\ufeff" + lines, Charset.forName(charset));
+    assertThatThrownBy(() -> EncryptionKeys.read(file))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContainingAll("line 1", "save it as UTF-8 without a byte order mark")
+        .hasMessageNotContaining(key);
   }
 
   @Test
@@ -147,7 +144,7 @@ class AesGcmTest {
             directory.resolve("keys"), "# keys\n# für später\n", StandardCharsets.ISO_8859_1);
     assertThatThrownBy(() -> EncryptionKeys.read(file))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("keys:2:4: not valid UTF-8 (byte 0xFC): save it as UTF-8");
+        .hasMessageContaining("keys, line 2 is not plain text: save it as UTF-8");
   }
 
   @ParameterizedTest

@@ -45,7 +45,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
 
   private static final Logger LOG = QueuedLog.of(ConsoleServer.class);
 
-  private final List<AccessFile> files;
+  private final @Nullable AccessFile file;
   private final Batches batches;
   private final HttpServer server;
   private final String url;
@@ -60,9 +60,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
     HostPort address = HostPort.parse("console", options.listen());
     ConsoleAccess access = access(options, home, accessFile);
     TlsContext https = access.tls();
-    files =
-        Stream.concat(Stream.ofNullable(access.tokens()), Stream.ofNullable(access.file()))
-            .toList();
+    file = access.file();
     Guard guard = new Guard(hosts(options, address, https));
     ClusterRoutes clusterRoutes = new ClusterRoutes(client, home);
     // A standalone console without an access file decrypts for all its users.
@@ -91,7 +89,9 @@ final class ConsoleServer implements ConsoleProvider.Console {
     url =
         (https == null ? "http://" : "https://")
             + new HostPort(advertisedHost(address, options, https, home), server.port());
-    files.forEach(AccessFile::watch);
+    if (file != null) {
+      file.watch();
+    }
     LOG.info("The console is at {}", url);
     warmUpThread =
         Thread.ofVirtual().name("raftoral-console-index").start(() -> warm(client, clusterRoutes));
@@ -99,22 +99,14 @@ final class ConsoleServer implements ConsoleProvider.Console {
 
   private static ConsoleAccess access(
       ConsoleOptions options, ConsoleProvider.Home home, @Nullable Path accessFile) {
-    if (accessFile != null && !options.readers().isEmpty()) {
-      throw new ConfigurationException(
-          "console: --console-readers (withReaders) cannot be combined with an access file:"
-              + " write \"reader certificate NAME\" in "
-              + accessFile);
-    }
     if (accessFile == null && options.tls() != null) {
       LOG.warn(
-          "The console has no access file, so every certificate that is not a listed reader is an operator."
+          "The console has no access file, so every certificate is an operator."
               + " Grant roles with accessFile(...) (--access-file, raftoral.access-file)");
     }
     return new ConsoleAccess(
         https(options.tls()),
         home.cluster(),
-        options.readers(),
-        options.tokens() == null ? null : AccessFile.readTokens(options.tokens()),
         accessFile == null ? null : AccessFile.read(accessFile));
   }
 
@@ -208,6 +200,8 @@ final class ConsoleServer implements ConsoleProvider.Console {
     warmUpThread.interrupt();
     batches.stop();
     server.close();
-    files.forEach(AccessFile::close);
+    if (file != null) {
+      file.close();
+    }
   }
 }

@@ -25,7 +25,7 @@ info:
     **Errors** are `application/problem+json` (RFC 9457). `code` is machine-readable, and `detail` tells a person what to do.
     If `retryable` is true, the request was not applied and may succeed later: see `Retry-After`.
 
-    **Access control.** A loopback console without tokens or an access file is open to everyone. Otherwise callers need a token, a client certificate
+    **Access control.** A loopback console without an access file is open to everyone. Otherwise callers need a token, a client certificate
     or a trusted proxy. A reader may send `GET` requests, queries and dry runs, and a starter may send starts, signals and completions. An update needs both roles.
     A worker may use only `/tasks` and `/completions`. Browser requests must be same-origin.
 

@@ -79,10 +79,9 @@ class ConcurrentOperatorsTest {
   static void open(@TempDir Path directory) throws IOException {
     Path tokens = directory.resolve("tokens");
     Files.write(
-        tokens, OPERATORS.stream().map(each -> "operator " + each + " " + token(each)).toList());
-    console =
-        TestConsole.open(
-            directory.resolve("n1"), List.of(ORDER), ConsoleTransport.options().withTokens(tokens));
+        tokens,
+        OPERATORS.stream().map(each -> "operator token " + each + " " + token(each)).toList());
+    console = TestConsole.open(directory.resolve("n1"), List.of(ORDER), tokens);
   }
 
   @AfterAll

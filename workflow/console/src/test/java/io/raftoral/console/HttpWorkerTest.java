@@ -135,17 +135,13 @@ class HttpWorkerTest {
     Path tokens =
         Files.writeString(
             directory.resolve("tokens"),
-            "worker py "
+            "worker token py "
                 + WORKER_TOKEN
-                + "\nreader wall "
+                + "\nreader token wall "
                 + READER_TOKEN
-                + "\noperator ops "
+                + "\noperator token ops "
                 + OPERATOR_TOKEN);
-    console =
-        TestConsole.open(
-            directory.resolve("n1"),
-            List.of(RENDER, SCAN, PAY, RELAY),
-            ConsoleTransport.options().withTokens(tokens));
+    console = TestConsole.open(directory.resolve("n1"), List.of(RENDER, SCAN, PAY, RELAY), tokens);
   }
 
   @AfterAll

@@ -32,7 +32,6 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -137,15 +136,15 @@ class PageTest {
     TlsFiles wall = authority.issue(CertificateIdentity.client("test", "wall"), YEAR);
     TlsFiles stranger = authority.issue(CertificateIdentity.client("other", "eve"), YEAR);
     Path tokens = directory.resolve("tokens");
-    Files.writeString(tokens, "operator tom 0123456789abcdef0123\n");
+    Files.writeString(
+        tokens,
+        "operator token tom 0123456789abcdef0123\noperator certificate mia\nreader certificate wall\n");
     ConsoleOptions options =
         ConsoleOptions.on(
-                "127.0.0.1:0",
-                new Tls(serverFiles.authority(), serverFiles.certificate(), serverFiles.key()))
-            .withTokens(tokens)
-            .withReaders(Set.of("wall"));
+            "127.0.0.1:0",
+            new Tls(serverFiles.authority(), serverFiles.certificate(), serverFiles.key()));
     try (ConsoleProvider.Console console =
-        new ConsoleStarter().open(options, UNUSED_CLIENT, STANDALONE_HOME)) {
+        new ConsoleStarter().open(options, UNUSED_CLIENT, STANDALONE_HOME, tokens, UNUSED_CLIENT)) {
       String session = console.url() + "/api/v1/session";
       assertThat(console.url()).startsWith("https://");
       assertThat(get(client(serverFiles, null), session).statusCode()).isEqualTo(401);
@@ -178,16 +177,6 @@ class PageTest {
         ConsoleOptions.on(
             "127.0.0.1:0",
             new Tls(serverFiles.authority(), serverFiles.certificate(), serverFiles.key()));
-    assertThatThrownBy(
-            () ->
-                new ConsoleStarter()
-                    .open(
-                        options.withReaders(Set.of("wall")),
-                        UNUSED_CLIENT,
-                        STANDALONE_HOME,
-                        access,
-                        UNUSED_CLIENT))
-        .hasMessageContaining("reader certificate NAME");
     try (ConsoleProvider.Console console =
         new ConsoleStarter().open(options, UNUSED_CLIENT, STANDALONE_HOME, access, UNUSED_CLIENT)) {
       for (var expected :

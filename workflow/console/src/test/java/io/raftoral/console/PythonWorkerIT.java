@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.transport.testing.TestAuthority;
+import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.TlsFiles;
 import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
@@ -111,10 +112,17 @@ class PythonWorkerIT {
   }
 
   @BeforeEach
-  void startCluster() throws IOException {
+  void startCluster() throws Exception {
+    Path certificates = Files.createDirectory(directory.resolve("nodes"));
+    TestAuthority authority = new TestAuthority(certificates);
+    for (String name : List.of("n1", "n2", "n3")) {
+      var _ = authority.issue(CertificateIdentity.node("test", name), Duration.ofDays(1));
+    }
+
     Path tokens =
         Files.writeString(
-            directory.resolve("tokens"), "worker py " + TOKEN + "\noperator ops " + TOKEN + "-ops");
+            directory.resolve("tokens"),
+            "worker token py " + TOKEN + "\noperator token ops " + TOKEN + "-ops");
     Map<String, String> peers = new TreeMap<>();
     List.of("n1", "n2", "n3").forEach(name -> peers.put(name, "127.0.0.1:" + FreePorts.next()));
     peers.forEach(
@@ -125,7 +133,10 @@ class PythonWorkerIT {
                     .peers(peers)
                     .dataDir(directory.resolve(name))
                     .owners(Owners.EVERY_NODE)
-                    .console(ConsoleOptions.on("127.0.0.1:0").withTokens(tokens))
+                    .console(ConsoleOptions.on("127.0.0.1:0"))
+                    .cluster("test")
+                    .tls(Tls.in(certificates, name))
+                    .accessFile(tokens)
                     .register(COUNT)
                     .register(PRICE)
                     .register(HttpWatchTest.ECHO)
@@ -229,7 +240,7 @@ class PythonWorkerIT {
 
   @ParameterizedTest
   @CsvSource({"'', 503", "'# half written', 401"})
-  void aWorkerKeepsItsTaskWhileTheTokenFileIsRewritten(String content, int status)
+  void aWorkerKeepsItsTaskWhileTheAccessFileIsRewritten(String content, int status)
       throws Exception {
     PythonProcess worker = startWorker(TOKEN, Map.of("RAFTORAL_LEASE_SECONDS", "60"));
     var book = client().start(COUNT, "book", 25);
@@ -269,10 +280,15 @@ class PythonWorkerIT {
     TlsFiles files = new TestAuthority(directory).issueServer("console");
     ConsoleOptions options =
         ConsoleOptions.on(
-                "127.0.0.1:0", new Tls(files.authority(), files.certificate(), files.key()))
-            .withTokens(directory.resolve("tokens"));
+            "127.0.0.1:0", new Tls(files.authority(), files.certificate(), files.key()));
     try (ConsoleProvider.Console console =
-        new ConsoleStarter().open(options, client(), new ConsoleProvider.Home("test", null))) {
+        new ConsoleStarter()
+            .open(
+                options,
+                client(),
+                new ConsoleProvider.Home("test", null),
+                directory.resolve("tokens"),
+                client())) {
       consoles = List.of(console.url());
       startWorker(TOKEN).awaitLog("CERTIFICATE_VERIFY_FAILED");
       startWorker(TOKEN, Map.of("RAFTORAL_CA_FILE", files.authority().toString()));

@@ -36,7 +36,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -172,7 +171,7 @@ class RouteAccessTest {
             "",
             routes,
             new Guard(Guard.LOOPBACK),
-            new ConsoleAccess(null, "test", Set.of(), null, file),
+            new ConsoleAccess(null, "test", file),
             new Page(ConsoleServer.class, "page"));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.ConsoleOptions;
+import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
@@ -119,10 +120,18 @@ class TaskAdoptionIT {
               .peers(peers)
               .dataDir(Path.of(name))
               .owners(Boolean.parseBoolean(arguments[1]) ? Owners.EVERY_NODE : Owners.LEADER)
-              .console(ConsoleOptions.on(arguments[2]).withTokens(Path.of("tokens")))
               .register(WORKFLOW)
               .start();
-      var _ = System.in.readAllBytes();
+      try (var _ =
+          new ConsoleStarter()
+              .open(
+                  ConsoleOptions.on(arguments[2]),
+                  node.client(),
+                  new ConsoleProvider.Home("raftoral", null),
+                  Path.of("tokens"),
+                  node.client())) {
+        var _ = System.in.readAllBytes();
+      }
       node.close(Duration.ofMillis(100));
     }
   }
@@ -172,7 +181,7 @@ class TaskAdoptionIT {
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
   void tasksStartOnceThroughAKilledOwnerAndARollingRestart(boolean everyNode) throws Exception {
-    Files.writeString(directory.resolve("tokens"), "worker py " + TOKEN);
+    Files.writeString(directory.resolve("tokens"), "worker token py " + TOKEN);
     Files.createFile(directory.resolve("starts"));
     for (String node : NODES) {
       launchNode(node, everyNode);

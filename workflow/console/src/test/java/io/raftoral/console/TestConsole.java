@@ -1,6 +1,5 @@
 package io.raftoral.console;
 
-import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
@@ -49,10 +48,11 @@ final class TestConsole implements AutoCloseable {
   }
 
   static TestConsole open(Path directory, List<WorkflowType<?, ?>> types) {
-    return open(directory, types, ConsoleTransport.options());
+    return open(directory, types, null);
   }
 
-  static TestConsole open(Path directory, List<WorkflowType<?, ?>> types, ConsoleOptions options) {
+  static TestConsole open(
+      Path directory, List<WorkflowType<?, ?>> types, @Nullable Path accessFile) {
     var builder =
         Raftoral.node("n1")
             .cluster("test")
@@ -65,7 +65,10 @@ final class TestConsole implements AutoCloseable {
     ConsoleProvider.Home home =
         new ConsoleProvider.Home("test", "n1", "127.0.0.1", directory.resolve("console"), null);
     return new TestConsole(
-        node, new ConsoleStarter().open(options, node.client(), home), options.tokens() != null);
+        node,
+        new ConsoleStarter()
+            .open(ConsoleTransport.options(), node.client(), home, accessFile, node.client()),
+        accessFile != null);
   }
 
   /** Opens a console that uses {@code client}. Closing it also closes the node. */

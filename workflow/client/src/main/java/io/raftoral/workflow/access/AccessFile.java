@@ -4,7 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.base.TextInput;
+import io.raftoral.workflow.base.Texts;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -17,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * An access file or a token file that is reloaded when it changes. An invalid update never leaves
- * the previous version in force, because the update may have revoked a credential. Thread-safe.
+ * An access file that is reloaded when it changes. An invalid update never leaves the previous
+ * version in force, because the update may have revoked a credential. Thread-safe.
  *
  * <p>A file that is rewritten in place can be read at any length. Each line only grants, so missing
  * lines are safe, but a cut line is not: {@code eng-oncall} becomes {@code eng}. A new last line
@@ -35,7 +36,7 @@ public final class AccessFile implements AutoCloseable {
   static final int SETTLE_POLLS = 20;
 
   private final Path file;
-  private final boolean tokensOnly;
+
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile Version current;
 
@@ -60,15 +61,15 @@ public final class AccessFile implements AutoCloseable {
    */
   private record Version(@Nullable AccessPolicy policy, List<String> warnings) {}
 
-  private AccessFile(Path file, boolean tokensOnly) {
+  private AccessFile(Path file) {
     this.file = file;
-    this.tokensOnly = tokensOnly;
+
     polled = load();
     if (polled.error() != null) {
       throw new ConfigurationException(polled.error());
     }
     knownText = polled.text();
-    AccessPolicy policy = new AccessPolicy(knownText, tokensOnly);
+    AccessPolicy policy = new AccessPolicy(knownText);
     if (!policy.problems().isEmpty()) {
       throw new ConfigurationException(name() + ", " + policy.problems().getFirst());
     }
@@ -78,17 +79,7 @@ public final class AccessFile implements AutoCloseable {
 
   /** Reads an access file, or throws {@link ConfigurationException}. */
   public static AccessFile read(Path file) {
-    return new AccessFile(file, false);
-  }
-
-  /** Reads a console's token file, or throws {@link ConfigurationException}. */
-  public static AccessFile readTokens(Path file) {
-    AccessFile tokens = new AccessFile(file, true);
-    if (tokens.policy().isEmpty()) {
-      throw new ConfigurationException(
-          "console: " + file + " has no tokens; write \"operator NAME TOKEN\", one per line");
-    }
-    return tokens;
+    return new AccessFile(file);
   }
 
   /** Polls the file until {@link #close}, on a thread that overload cannot delay. */
@@ -163,8 +154,7 @@ public final class AccessFile implements AutoCloseable {
       knownText = text;
     }
     return versionOf(
-        new AccessPolicy(
-            text, tokensOnly, line -> isCut || isNew && !settled && line.isUnsafeIfCut()));
+        new AccessPolicy(text, line -> isCut || isNew && !settled && line.isUnsafeIfCut()));
   }
 
   private Version versionOf(AccessPolicy policy) {
@@ -181,7 +171,7 @@ public final class AccessFile implements AutoCloseable {
   }
 
   private String name() {
-    return (tokensOnly ? "console tokens " : "access file ") + file;
+    return "access file " + file;
   }
 
   private Content load() {
@@ -190,9 +180,9 @@ public final class AccessFile implements AutoCloseable {
       if (bytes.length > MAX_BYTES) {
         throw new IOException("it is larger than 1 MiB");
       }
-      return new Content(TextInput.decode(bytes), null);
-    } catch (TextInput.NotTextException binary) {
-      return new Content("", binary.in(name()));
+      return new Content(Texts.fromUtf8(bytes), null);
+    } catch (CharConversionException binary) {
+      return new Content("", name() + ", " + binary.getMessage());
     } catch (IOException e) {
       return new Content("", name() + " cannot be read: " + e);
     }

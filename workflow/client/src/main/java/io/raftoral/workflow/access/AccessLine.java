@@ -20,15 +20,12 @@ import org.jspecify.annotations.Nullable;
  * One parsed line of an access file. Messages never quote the line, because any word may be a
  * token.
  *
- * <p>Release 0.5.0 took names and tokens literally, including quotes and {@code #}. A line
- * therefore matches both its literal text, which is the key of its grant, and the name that this
- * text spells.
- *
- * @param spelledKey the key without quotes and comment, and {@linkplain DirectoryNames#normalize
- *     normalized}; null if the line grants nothing
+ * @param effective false if the line grants nothing
+ * @param matchesComponent whether the name also matches one component of an LDAP group
  * @param warning why the line may not do what its author meant
  */
-record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String warning) {
+record AccessLine(
+    Grant grant, boolean effective, boolean matchesComponent, @Nullable String warning) {
   /** Shorter tokens can be guessed. */
   private static final int MIN_TOKEN_CHARACTERS = 20;
 
@@ -68,25 +65,18 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
   private static final String UNEXPANDED =
       " is an unexpanded variable; write its value into the file";
 
-  /**
-   * Parses a line, or throws {@link ConfigurationException}.
-   *
-   * @param tokensOnly whether it is from a token file, which omits the word "token"
-   */
-  static AccessLine parse(String line, boolean tokensOnly) {
-    String usage =
-        tokensOnly
-            ? "write \"ROLE NAME TOKEN\""
-            : "write \"ROLE KIND NAME\", where KIND is certificate, token, user or group";
+  /** Parses a line, or throws {@link ConfigurationException}. */
+  static AccessLine parse(String line) {
+    String usage = "write \"ROLE KIND NAME\", where KIND is certificate, token, user or group";
     Matcher start = ROLES.matcher(line);
     require(start.matches(), usage);
     String roles = start.group(1).replaceAll("\\s", "").toLowerCase(Locale.ROOT);
     String[] rest = start.group(2).split("\\s+", 2);
-    require(rest.length == 2 && !(tokensOnly && roles.equals("proxy")), usage);
-    String kind = tokensOnly ? TOKEN : rest[0].toLowerCase(Locale.ROOT);
+    require(rest.length == 2, usage);
+    String kind = rest[0].toLowerCase(Locale.ROOT);
     return switch (kind) {
       case CERTIFICATE -> certificate(words(roles, kind, rest[1]));
-      case TOKEN -> token(words(roles, kind, tokensOnly ? start.group(2) : rest[1]));
+      case TOKEN -> token(words(roles, kind, rest[1]));
       case USER, GROUP -> directoryEntry(Grant.roles(roles), kind, rest[1]);
       default -> throw new ConfigurationException(usage);
     };
@@ -115,33 +105,30 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
     require(Grant.areNames(List.of(name)), "give one client name, without the urn:raftoral prefix");
     words.set(2, name);
     Grant grant = Grant.credential(key(CERTIFICATE, name), words, 3);
-    return new AccessLine(grant, grant.key(), null);
+    return new AccessLine(grant, true, false, null);
   }
 
   private static AccessLine token(List<String> words) {
     require(
         words.size() > 3 && !words.get(3).matches("(tasks|user-header|groups-header)=.*"),
         "write the token after its name");
-    String literal = words.get(3);
-    String token = unquote(literal);
+    String token = unquote(words.get(3));
     boolean unexpanded = PLACEHOLDER.matcher(token).find();
     String tooShort =
         "a token needs at least "
             + MIN_TOKEN_CHARACTERS
             + " characters, such as openssl rand -hex 24 prints";
     require(
-        literal.length() >= MIN_TOKEN_CHARACTERS, unexpanded ? "the token" + UNEXPANDED : tooShort);
-    Grant grant = Grant.credential(key(TOKEN, literal), words, 4);
+        token.length() >= MIN_TOKEN_CHARACTERS, unexpanded ? "the token" + UNEXPANDED : tooShort);
+    Grant grant = Grant.credential(key(TOKEN, token), words, 4);
     if (unexpanded) {
-      return new AccessLine(grant, null, "the token grants nothing, because it" + UNEXPANDED);
-    }
-    if (token.length() < MIN_TOKEN_CHARACTERS) {
       return new AccessLine(
-          grant, grant.key(), "the quotes are part of the token, because " + tooShort);
+          grant, false, false, "the token grants nothing, because it" + UNEXPANDED);
     }
     return new AccessLine(
         grant,
-        key(TOKEN, token),
+        true,
+        false,
         SUSPECT_TOKEN.matcher(token).find()
             ? "the token is valid and matches literally, but looks like a placeholder, or has a stray quote or an invisible character; replace it"
             : null);
@@ -151,8 +138,8 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
   private static AccessLine directoryEntry(Set<AccessRole> roles, String kind, String rest) {
     require(!roles.contains(AccessRole.WORKER), "a worker needs a token or a certificate");
     boolean quoted = QUOTED.matcher(rest).matches();
-    String literal = quoted ? rest : before(COMMENT, " " + rest);
-    String name = quoted ? unquote(rest) : before(ALIGNED_COMMENT, literal);
+    String uncommented = quoted ? rest : before(COMMENT, " " + rest);
+    String name = quoted ? unquote(rest) : before(ALIGNED_COMMENT, uncommented);
     String[] words = name.split("\\s+", 2);
     if (!quoted
         && words.length == 2
@@ -176,8 +163,10 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
           "the rest of the line is one literal name, including its special or invisible characters; put the name in double quotes, and any # comment after them";
     }
     return new AccessLine(
-        new Grant(key(kind, literal), new Caller(name, kind, roles, null), null),
-        key(kind, DirectoryNames.normalize(name)),
+        new Grant(
+            key(kind, DirectoryNames.normalize(name)), new Caller(name, kind, roles, null), null),
+        true,
+        kind.equals(GROUP) && name.equals(uncommented),
         warning);
   }
 

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -20,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * deny access. Immutable.
  */
 public final class AccessPolicy {
-  /** The grants by their literal keys, which take precedence. */
+
   private final Map<String, Grant> grants = new HashMap<>();
 
-  /** The grants by {@link AccessLine#spelledKey}, if only one line has that key. */
-  private final Map<String, Grant> spelled = new HashMap<>();
+  /** The keys of the groups that {@linkplain AccessLine#matchesComponent match a component}. */
+  private final Set<String> componentKeys = new HashSet<>();
 
   /** The valid lines, by line number. */
   private final Map<Integer, AccessLine> parsed = new TreeMap<>();
@@ -33,13 +32,12 @@ public final class AccessPolicy {
   private final Map<Integer, String> warnings = new TreeMap<>();
   private final String digest;
 
-  /** Parses an access file, or a token file if {@code tokensOnly} is set. */
-  AccessPolicy(String text, boolean tokensOnly) {
-    this(text, tokensOnly, line -> false);
+  AccessPolicy(String text) {
+    this(text, line -> false);
   }
 
   /** Parses a file whose last line grants nothing if {@code isIncomplete} says so. */
-  AccessPolicy(String text, boolean tokensOnly, Predicate<AccessLine> isIncomplete) {
+  AccessPolicy(String text, Predicate<AccessLine> isIncomplete) {
     Set<String> ambiguous = new HashSet<>();
     Map<String, Integer> firstLines = new HashMap<>();
     Set<String> normalized = new TreeSet<>();
@@ -51,11 +49,11 @@ public final class AccessPolicy {
       }
       normalized.add(line);
       try {
-        AccessLine valid = AccessLine.parse(line, tokensOnly);
+        AccessLine valid = AccessLine.parse(line);
         Grant grant = valid.grant();
         int firstLine = firstLines.merge(grant.key(), i + 1, Math::min);
         Grant earlier = grants.put(grant.key(), grant);
-        if (earlier != null && !(tokensOnly && mayReplace(earlier.caller(), grant.caller()))) {
+        if (earlier != null) {
           ambiguous.add(grant.key());
           throw new ConfigurationException(
               "an earlier line has the same "
@@ -69,7 +67,8 @@ public final class AccessPolicy {
             i == lines.size() - 1 && isIncomplete.test(valid)
                 ? new AccessLine(
                     grant,
-                    null,
+                    false,
+                    false,
                     "the line may be half written, and grants nothing yet; end it with a line break")
                 : valid);
       } catch (ConfigurationException invalid) {
@@ -81,33 +80,15 @@ public final class AccessPolicy {
       }
     }
     grants.keySet().removeAll(ambiguous);
-    parsed.values().stream()
-        .filter(line -> line.spelledKey() == null)
-        .forEach(line -> grants.remove(line.grant().key()));
-    indexSpellings();
+    for (AccessLine line : parsed.values()) {
+      if (!line.effective()) {
+        grants.remove(line.grant().key());
+      } else if (line.matchesComponent()) {
+        componentKeys.add(line.grant().key());
+      }
+    }
     collectWarnings();
     digest = Grant.sha256(String.join("\n", normalized));
-  }
-
-  private void indexSpellings() {
-    Set<String> ambiguous = new HashSet<>();
-    parsed.forEach(
-        (number, line) -> {
-          Grant grant = grants.get(line.grant().key());
-          String key = line.spelledKey();
-          if (grant != null && key != null) {
-            Grant earlier = spelled.put(key, grant);
-            if (earlier != null && !earlier.equals(grant)) {
-              ambiguous.add(key);
-              warnings.put(
-                  number,
-                  "an earlier line has another spelling of this "
-                      + grant.caller().credential()
-                      + ", so both match only literally; merge them");
-            }
-          }
-        });
-    spelled.keySet().removeAll(ambiguous);
   }
 
   private void collectWarnings() {
@@ -122,17 +103,6 @@ public final class AccessPolicy {
         });
   }
 
-  /**
-   * Whether a later line may replace an earlier line with the same token, as in token files of
-   * release 0.4.0. Both must allow the same tasks, and either have the same roles or both allow
-   * reading.
-   */
-  private static boolean mayReplace(Caller earlier, Caller later) {
-    return Objects.equals(earlier.tasks(), later.tasks())
-        && (earlier.roles().equals(later.roles())
-            || earlier.has(Permission.READ) && later.has(Permission.READ));
-  }
-
   /** Returns the grant of a client certificate, which has no roles if it is not listed. */
   public Grant certificate(String name) {
     String key = Grant.key(Grant.CERTIFICATE, name);
@@ -144,25 +114,20 @@ public final class AccessPolicy {
 
   /** Returns the grant of a token, or null if the token is unknown. */
   public @Nullable Grant token(String token) {
-    String key = Grant.key(Grant.TOKEN, token);
-    return grants.getOrDefault(key, spelled.get(key));
+    return grants.get(Grant.key(Grant.TOKEN, token));
   }
 
   private Stream<Grant> find(String kind, String name) {
-    return Stream.ofNullable(
-        grants.getOrDefault(
-            Grant.key(kind, name), spelled.get(Grant.key(kind, DirectoryNames.normalize(name)))));
+    return Stream.ofNullable(grants.get(Grant.key(kind, DirectoryNames.normalize(name))));
   }
 
-  /**
-   * Returns the grants for a comma-separated list of groups. Release 0.5.0 could match only one
-   * component of an LDAP name, up to any escaped comma, and lines that rely on this keep working.
-   */
+  /** Returns the grants for a comma-separated list of groups. */
   private Stream<Grant> findGroups(String list) {
     return Stream.concat(
         DirectoryNames.groups(list).stream().flatMap(group -> find(Grant.GROUP, group)),
         DirectoryNames.components(list).stream()
-            .map(component -> Grant.key(Grant.GROUP, component.split(",", 2)[0]))
+            .map(component -> Grant.key(Grant.GROUP, component))
+            .filter(componentKeys::contains)
             .flatMap(key -> Stream.ofNullable(grants.get(key))));
   }
 

@@ -16,10 +16,6 @@ public final class Durations {
           "(?:(\\d{1,9})w)?(?:(\\d{1,9})d)?(.*?)(?:(?<![\\d.,])(\\d{1,9})ms)?",
           Pattern.CASE_INSENSITIVE);
 
-  /** Matches an ISO 8601 duration with weeks, which {@link Duration#parse} lacks. */
-  private static final Pattern ISO_WEEKS =
-      Pattern.compile("P(\\d{1,9})W(.*)", Pattern.CASE_INSENSITIVE);
-
   private Durations() {}
 
   /**
@@ -33,7 +29,7 @@ public final class Durations {
     try {
       Duration duration =
           compact.toUpperCase(Locale.ROOT).startsWith("P")
-              ? parseIso(compact)
+              ? Duration.parse(compact)
               : parseUnits(compact);
       if (!duration.isNegative()) {
         return duration;
@@ -45,15 +41,6 @@ public final class Durations {
         "\""
             + text
             + "\" is not a valid duration; write a number and a unit (500ms, 10s, 2m, 1h, 7d), or PT10S");
-  }
-
-  private static Duration parseIso(String text) {
-    Matcher weeks = ISO_WEEKS.matcher(text);
-    if (!weeks.matches()) {
-      return Duration.parse(text);
-    }
-    Duration rest = weeks.group(2).isEmpty() ? Duration.ZERO : Duration.parse("P" + weeks.group(2));
-    return rest.plusDays(7 * number(weeks, 1));
   }
 
   private static Duration parseUnits(String text) {

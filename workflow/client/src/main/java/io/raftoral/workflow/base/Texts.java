@@ -1,7 +1,9 @@
 package io.raftoral.workflow.base;
 
+import java.io.CharConversionException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -86,5 +88,24 @@ public final class Texts {
       changed.setCharAt(i, '\ufffd');
     }
     return changed == null ? text : changed.toString();
+  }
+
+  /**
+   * Decodes a file that a user supplied.
+   *
+   * @throws CharConversionException if a line has invalid bytes, a NUL or a byte order mark; the
+   *     message does not quote the line, which may be secret
+   */
+  public static String fromUtf8(byte[] bytes) throws CharConversionException {
+    String text = new String(bytes, StandardCharsets.UTF_8);
+    int number = 0;
+    for (String line : text.lines().toList()) {
+      number++;
+      if (line.chars().anyMatch(c -> c == 0 || c == 0xFEFF || c == 0xFFFD)) {
+        throw new CharConversionException(
+            "line " + number + " is not plain text: save it as UTF-8 without a byte order mark");
+      }
+    }
+    return text;
   }
 }

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RefusedException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -114,9 +116,9 @@ class AccessFileTest {
   }
 
   @Test
-  void aTokenFileReloadsAndLimitsTasks() throws IOException {
-    AccessFile file = AccessFile.readTokens(write("operator mia $\nreader mia $"));
-    write("worker gpu $== tasks=a");
+  void aReplacedTokenIsRevoked() throws IOException {
+    AccessFile file = AccessFile.read(write("operator token mia $"));
+    write("worker token gpu $== tasks=a");
     reload(file);
     assertThat(file.policy().token(SECRET)).isNull();
     assertThat(Objects.requireNonNull(file.policy().token(SECRET + "==")).caller().tasks())
@@ -140,11 +142,26 @@ class AccessFileTest {
         line.delete(at, at + random.nextInt(8))
             .insert(at, alphabet.charAt(random.nextInt(alphabet.length())));
       }
-      AccessPolicy policy = new AccessPolicy(line.toString(), random.nextBoolean());
+      AccessPolicy policy = new AccessPolicy(line.toString());
       assertThat(policy.problems())
           .as("%s", line)
           .hasSize(policy.isEmpty() ? 1 : 0)
           .noneMatch(problem -> problem.contains(SECRET));
+    }
+  }
+
+  @Test
+  void anotherEncodingStopsTheStartWithoutRevealingAToken() throws IOException {
+    String line = "reader token zoë " + SECRET + "\n";
+    for (byte[] bytes :
+        List.of(
+            ("\ufeff" + line).getBytes(StandardCharsets.UTF_8),
+            line.getBytes(StandardCharsets.UTF_16LE),
+            line.getBytes(StandardCharsets.ISO_8859_1))) {
+      Path file = Files.write(write("# staff\n"), bytes, StandardOpenOption.APPEND);
+      assertThatThrownBy(() -> AccessFile.read(file))
+          .hasMessageContainingAll("line 2", "save it as UTF-8 without a byte order mark")
+          .hasMessageNotContaining(SECRET);
     }
   }
 }

@@ -58,7 +58,7 @@ class AccessRewriteTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aWriterMayStallAtEveryCharacter(boolean known) throws IOException {
-    Set<Caller> intended = callers(new AccessPolicy(RULES, false));
+    Set<Caller> intended = callers(new AccessPolicy(RULES));
     AccessFile file = AccessFile.read(write(known ? RULES : TOKENS));
     int polls = known ? SETTLED : SETTLED - 1;
     rewrite(file, "", polls);
@@ -74,7 +74,7 @@ class AccessRewriteTest {
   @CsvSource({"worker token py, tasks=a", "proxy token sso, user-header=X-Verified-Email"})
   void aNewTokenNeverAppliesWithoutItsOption(String start, String option) throws IOException {
     String line = start + " " + TOKEN + " " + option;
-    Grant intended = new AccessPolicy(line, false).token(TOKEN);
+    Grant intended = new AccessPolicy(line).token(TOKEN);
     AccessFile file = AccessFile.read(write("operator certificate admin\n"));
     for (int length = 1; length <= line.length(); length++) {
       rewrite(file, line.substring(0, length), SETTLED - 1);

@@ -16,7 +16,7 @@ class AccessSpellingTest {
   private static final String SECRET = "0123456789abcdef0123";
 
   private static AccessPolicy load(String lines) {
-    AccessPolicy policy = new AccessPolicy("proxy certificate sso\n" + lines, false);
+    AccessPolicy policy = new AccessPolicy("proxy certificate sso\n" + lines);
     assertThat(policy.problems()).as("%s", lines).isEmpty();
     return policy;
   }
@@ -103,14 +103,12 @@ class AccessSpellingTest {
   void aTokensNameMayBeQuoted(String quotes) {
     for (String name : List.of("ada", "Ada Lovelace", "Team # 1")) {
       String rest = quotes.formatted(name) + " " + SECRET + " # 'a' \"b\" " + SECRET;
-      for (AccessPolicy policy :
-          List.of(load("reader token " + rest), new AccessPolicy("reader " + rest, true))) {
-        assertThat(policy.token(SECRET))
-            .as("%s", rest)
-            .isNotNull()
-            .extracting(grant -> grant.caller().user())
-            .isEqualTo(name);
-      }
+      AccessPolicy policy = load("reader token " + rest);
+      assertThat(policy.token(SECRET))
+          .as("%s", rest)
+          .isNotNull()
+          .extracting(grant -> grant.caller().user())
+          .isEqualTo(name);
     }
   }
 
@@ -138,19 +136,25 @@ class AccessSpellingTest {
   }
 
   @Test
-  void twoSpellingsOfOneUserKeepTheirOwnRoles() {
-    AccessPolicy policy = load("operator user Ada@example.com\nreader user ada@example.com");
-    assertThat(policy.user("Ada@example.com", List.of(), "sso").roles())
-        .containsExactly(AccessRole.OPERATOR);
-    assertThat(policy.user("ada@example.com", List.of(), "sso").roles())
-        .containsExactly(AccessRole.READER);
-    assertThat(policy.user("ADA@example.com", List.of(), "sso").roles()).isEmpty();
-    assertThat(policy.warnings()).singleElement().asString().contains("line 3", "merge");
+  void twoSpellingsOfOneUserAreRefused() {
+    AccessPolicy policy =
+        new AccessPolicy("operator user Ada@example.com\nreader user ada@example.com");
+    assertThat(policy.user("Ada@example.com", List.of(), "sso").roles()).isEmpty();
+    assertThat(policy.problems()).singleElement().asString().contains("line 2", "same user");
+  }
+
+  @Test
+  void quotesAreNoPartOfATokenOrName() {
+    AccessPolicy policy = load("reader token ci '" + SECRET + "'\nreader group \"sre\"");
+    assertThat(policy.token("'" + SECRET + "'")).isNull();
+    assertThat(admits(policy, "\"sre\"")).isFalse();
+    assertThat(new AccessPolicy("reader token ci '" + SECRET.substring(1) + "'").problems())
+        .hasSize(1);
   }
 
   @Test
   void anErrorNamesANonBreakingSpace() {
-    assertThat(new AccessPolicy("reader\u00a0group a", false).problems())
+    assertThat(new AccessPolicy("reader\u00a0group a").problems())
         .singleElement()
         .asString()
         .contains("non-breaking space");
@@ -158,7 +162,7 @@ class AccessSpellingTest {
 
   @Test
   void aGroupWithoutAProxyIsReported() {
-    assertThat(new AccessPolicy("reader group a", false).warnings())
+    assertThat(new AccessPolicy("reader group a").warnings())
         .singleElement()
         .asString()
         .contains("proxy");
@@ -179,10 +183,7 @@ class AccessSpellingTest {
   void anUnexpandedTokenLoadsAndGrantsNothing(String syntax) {
     String token = syntax.formatted("RAFTORAL_OPERATOR_TOKEN");
     for (AccessPolicy policy :
-        List.of(
-            load("operator token ci " + token),
-            load("proxy token ci " + token),
-            new AccessPolicy("operator ci " + token, true))) {
+        List.of(load("operator token ci " + token), load("proxy token ci " + token))) {
       assertThat(policy.isEmpty()).isFalse();
       assertThat(policy.token(token)).isNull();
       assertThat(policy.token(token.replace("\"", ""))).isNull();
@@ -190,11 +191,8 @@ class AccessSpellingTest {
     }
   }
 
-  /**
-   * Release 0.5.0 accepted any name without a comma or a separate #, and any long word as a token.
-   */
   @Test
-  void anyLineLoadsOrIsReportedAndLiteralGrantsKeepWorking() {
+  void anyLineLoadsOrIsReported() {
     List<String> pieces =
         List.of(
             "a", "B", " ", "\t", "#", "\"", "'", "“", "”", "@", "CN=", "dc=", "\\", ",", "$", "{",
@@ -210,7 +208,7 @@ class AccessSpellingTest {
                       .toList())
               .strip();
       if (name.isEmpty() || name.contains(",") || List.of(name.split("\\s+")).contains("#")) {
-        AccessPolicy policy = new AccessPolicy("reader group " + name, false);
+        AccessPolicy policy = new AccessPolicy("reader group " + name);
         assertThat(policy.problems()).hasSize(policy.isEmpty() ? 1 : 0);
         assertThat(admits(policy, "")).isFalse();
         continue;
@@ -227,11 +225,13 @@ class AccessSpellingTest {
                   + word
                   + " "
                   + token);
-      assertThat(policy.user(name, List.of("CN=x," + name), "sso").roles())
-          .as("%s", name)
-          .hasSize(2);
+
       assertThat(admits(policy, "")).isFalse();
-      assertThat(policy.token(token)).as("%s", token).isNotNull();
+      assertThat(
+              policy.token(token) != null
+                  || policy.token(token.substring(1, token.length() - 1)) != null)
+          .as("%s", token)
+          .isTrue();
       assertThat(policy.warnings()).noneMatch(warning -> warning.contains(SECRET));
     }
   }

@@ -20,16 +20,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates HTTP requests, and finds their roles.
  *
- * @param tls the console's certificates; without them and without files, everyone is an operator
+ * @param tls the console's certificates; without them and without an access file, everyone is an
+ *     operator
  * @param cluster the cluster whose certificates are accepted
- * @param readers without an access file, the certificates that are not operators
  */
-public record ConsoleAccess(
-    @Nullable TlsContext tls,
-    String cluster,
-    Set<String> readers,
-    @Nullable AccessFile tokens,
-    @Nullable AccessFile file) {
+public record ConsoleAccess(@Nullable TlsContext tls, String cluster, @Nullable AccessFile file) {
 
   /** The credential of callers on a console without authentication. */
   static final String UNAUTHENTICATED = "unauthenticated";
@@ -41,7 +36,7 @@ public record ConsoleAccess(
   Caller caller(HttpRequest request) {
     AccessPolicy policy = file == null ? null : file.policy();
     String bearer = credentials(request, "Bearer ");
-    if (bearer != null && (policy != null || tokens != null)) {
+    if (bearer != null && policy != null) {
       return ofToken(bearer, policy, request);
     }
     // oauth2-proxy sends its secret as the password of basic authentication.
@@ -58,21 +53,17 @@ public record ConsoleAccess(
     if (request.certificate() != null) {
       return ofCertificate(identity(request.certificate()), policy, request);
     }
-    if (tls == null && tokens == null && file == null) {
+    if (tls == null && file == null) {
       return new Caller("loopback", UNAUTHENTICATED, Set.of(AccessRole.OPERATOR), null);
     }
     throw unauthenticated(
         "authentication is required: use a token (Authorization: Bearer …) or a client certificate");
   }
 
-  private Caller ofToken(String token, @Nullable AccessPolicy policy, HttpRequest request) {
-    Grant grant = policy == null ? null : policy.token(token);
-    if (policy != null && grant != null) {
-      return resolve(grant, policy, request);
-    }
-    grant = tokens == null ? null : tokens.policy().token(token);
+  private static Caller ofToken(String token, AccessPolicy policy, HttpRequest request) {
+    Grant grant = policy.token(token);
     if (grant != null) {
-      return grant.caller();
+      return resolve(grant, policy, request);
     }
     throw unauthenticated("the access token is not valid");
   }
@@ -80,8 +71,7 @@ public record ConsoleAccess(
   private Caller ofCertificate(
       CertificateIdentity identity, @Nullable AccessPolicy policy, HttpRequest request) {
     if (policy == null) {
-      AccessRole role = readers.contains(identity.name()) ? AccessRole.READER : AccessRole.OPERATOR;
-      return new Caller(identity.name(), "certificate", Set.of(role), null);
+      return new Caller(identity.name(), "certificate", Set.of(AccessRole.OPERATOR), null);
     }
     if (identity.role() != CertificateIdentity.Role.CLIENT) {
       throw unauthenticated(

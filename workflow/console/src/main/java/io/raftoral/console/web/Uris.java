@@ -1,8 +1,9 @@
 package io.raftoral.console.web;
 
 import io.raftoral.console.web.Problem.ProblemException;
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -10,11 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Splits paths and queries before decoding them, because IDs may contain any character. {@link
- * java.net.URLDecoder} is unsuitable: it accepts malformed UTF-8, and decodes a plus in a path as a
- * space.
- */
+/** Splits paths and queries before decoding them, because IDs may contain any character. */
 public final class Uris {
   private Uris() {}
 
@@ -22,7 +19,7 @@ public final class Uris {
   static List<String> segments(String path) {
     List<String> segments = new ArrayList<>();
     for (String segment : path.substring(1).split("/", -1)) {
-      segments.add(decode(segment, false));
+      segments.add(decode(segment.replace("+", "%2B")));
     }
     return segments;
   }
@@ -33,41 +30,30 @@ public final class Uris {
     for (String pair : query.split("&", -1)) {
       if (!pair.isEmpty()) {
         int equals = pair.indexOf('=');
-        String name = decode(equals < 0 ? pair : pair.substring(0, equals), true);
+        String name = decode(equals < 0 ? pair : pair.substring(0, equals));
         if (equals < 0 && name.equals("dryRun")) {
           // As an empty value it would count as absent, and the action would be executed.
           throw ProblemException.badRequest("dryRun has no value; use dryRun=true or dryRun=false");
         }
         parameters
             .computeIfAbsent(name, _ -> new ArrayList<>())
-            .add(equals < 0 ? "" : decode(pair.substring(equals + 1), true));
+            .add(equals < 0 ? "" : decode(pair.substring(equals + 1)));
       }
     }
     return parameters;
   }
 
-  private static String decode(String text, boolean plusIsSpace) {
-    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length);
-    for (int i = 0; i < bytes.length; i++) {
-      if (bytes[i] == '%') {
-        int high = i + 2 < bytes.length ? Character.digit(bytes[i + 1], 16) : -1;
-        int low = i + 2 < bytes.length ? Character.digit(bytes[i + 2], 16) : -1;
-        if (high < 0 || low < 0) {
-          throw ProblemException.badRequest(
-              "the URL has a % that is not followed by two hexadecimal digits; write %25");
-        }
-        out.write(high << 4 | low);
-        i += 2;
-      } else {
-        out.write(plusIsSpace && bytes[i] == '+' ? ' ' : bytes[i]);
-      }
-    }
+  /** Decodes in two steps, because a replaced byte would make the text another workflow's ID. */
+  private static String decode(String text) {
     try {
+      String bytes = URLDecoder.decode(text, StandardCharsets.ISO_8859_1);
       return StandardCharsets.UTF_8
           .newDecoder()
-          .decode(ByteBuffer.wrap(out.toByteArray()))
+          .decode(StandardCharsets.ISO_8859_1.newEncoder().encode(CharBuffer.wrap(bytes)))
           .toString();
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.badRequest(
+          "the URL has a % that is not followed by two hexadecimal digits; write %25");
     } catch (CharacterCodingException e) {
       throw ProblemException.badRequest("the percent-encoded bytes of the URL are not valid UTF-8");
     }
@@ -75,22 +61,6 @@ public final class Uris {
 
   /** Encodes a path segment. */
   public static String segment(String text) {
-    StringBuilder out = new StringBuilder();
-    for (byte each : text.getBytes(StandardCharsets.UTF_8)) {
-      char c = (char) (each & 0xff);
-      boolean plain =
-          c >= 'a' && c <= 'z'
-              || c >= 'A' && c <= 'Z'
-              || c >= '0' && c <= '9'
-              || "-._~@:".indexOf(c) >= 0;
-      if (plain) {
-        out.append(c);
-      } else {
-        out.append('%')
-            .append(Character.forDigit(c >> 4, 16))
-            .append(Character.forDigit(c & 15, 16));
-      }
-    }
-    return out.toString();
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 }

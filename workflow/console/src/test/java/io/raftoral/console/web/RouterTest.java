@@ -1,20 +1,15 @@
 package io.raftoral.console.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.workflow.ClientProvider.RefusalDetail;
-import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.access.AccessFile;
-import io.raftoral.workflow.access.AccessRole;
-import io.raftoral.workflow.access.Caller;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +30,7 @@ class RouterTest {
   private static final String OPERATOR = "0123456789abcdef-operator";
   private static final String READER = "0123456789abcdef-reader";
 
-  private static final ConsoleAccess NO_AUTHENTICATION =
-      new ConsoleAccess(null, "test", Set.of(), null, null);
+  private static final ConsoleAccess NO_AUTHENTICATION = new ConsoleAccess(null, "test", null);
 
   private final AtomicInteger changes = new AtomicInteger();
 
@@ -76,7 +70,7 @@ class RouterTest {
   }
 
   private static ConsoleAccess tokens(Path file) {
-    return new ConsoleAccess(null, "test", Set.of(), AccessFile.readTokens(file), null);
+    return new ConsoleAccess(null, "test", AccessFile.read(file));
   }
 
   private static String text(HttpAnswer answer) {
@@ -177,7 +171,8 @@ class RouterTest {
       throws IOException {
     Path file = directory.resolve("tokens");
     Files.writeString(
-        file, "# people\noperator mia " + OPERATOR + "\n\nreader wall " + READER + "\n");
+        file,
+        "# people\noperator token mia " + OPERATOR + "\n\nreader token wall " + READER + "\n");
     Router router = router(Guard.LOOPBACK, tokens(file));
     HttpAnswer anonymousResponse = router.handle(request("GET", "/api/runs/a"));
     assertThat(anonymousResponse.status()).isEqualTo(401);
@@ -216,33 +211,15 @@ class RouterTest {
   }
 
   @Test
-  void aTokenFileIsReadInEveryWindowsUnicodeEncoding(@TempDir Path directory) throws IOException {
-    Path file = directory.resolve("tokens");
-    for (Charset charset :
-        List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
-      Files.writeString(
-          file, "\ufeffoperator mia " + OPERATOR + "\r\nreader wall " + READER + "\r\n", charset);
-      assertThat(tokens(file).caller(request("GET", "/", "Authorization", "Bearer " + OPERATOR)))
-          .isEqualTo(new Caller("mia", "token", Set.of(AccessRole.OPERATOR), null));
-      assertThat(tokens(file).caller(request("GET", "/", "Authorization", "Bearer " + READER)))
-          .isEqualTo(new Caller("wall", "token", Set.of(AccessRole.READER), null));
-    }
-  }
-
-  @Test
-  void anInvalidTokenFileIsRejectedWithTheLineNumber(@TempDir Path directory) throws IOException {
-    Path file = directory.resolve("tokens");
-    for (String text :
-        List.of(
-            "",
-            "mia " + OPERATOR,
-            "admin mia " + OPERATOR,
-            "operator mia short",
-            "worker py " + OPERATOR + "\noperator mia " + OPERATOR)) {
-      Files.writeString(file, text);
-      assertThatThrownBy(() -> tokens(file))
-          .isInstanceOf(ConfigurationException.class)
-          .hasMessageContaining("tokens");
+  void aPathKeepsItsPlusAndSurvivesEncoding() {
+    assertThat(Uris.segments("/a+b/%C3%BC")).containsExactly("a+b", "ü");
+    assertThat(Uris.parameters("q=a+b%2B")).containsEntry("q", List.of("a b+"));
+    String id = "a+b c/%ü*?#😀\uFFFD";
+    assertThat(Uris.segments("/" + Uris.segment(id))).containsExactly(id);
+    for (String malformed : List.of("%", "%4", "%+1", "%-0", "%c3")) {
+      assertThat(openRouter.handle(request("GET", "/api/runs/" + malformed)).status())
+          .as(malformed)
+          .isEqualTo(400);
     }
   }
 
