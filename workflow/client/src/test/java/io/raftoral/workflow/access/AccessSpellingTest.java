@@ -214,7 +214,8 @@ class AccessSpellingTest {
         continue;
       }
       String word = name.replaceAll("\\s", "");
-      String token = word + SECRET + word;
+      // A leading quote would start a quoted token.
+      String token = word.replaceFirst("^[\"'“]+", "") + SECRET + word;
       AccessPolicy policy =
           load(
               "reader group "
@@ -227,11 +228,7 @@ class AccessSpellingTest {
                   + token);
 
       assertThat(admits(policy, "")).isFalse();
-      assertThat(
-              policy.token(token) != null
-                  || policy.token(token.substring(1, token.length() - 1)) != null)
-          .as("%s", token)
-          .isTrue();
+      assertThat(policy.token(token)).as("%s", token).isNotNull();
       assertThat(policy.warnings()).noneMatch(warning -> warning.contains(SECRET));
     }
   }
