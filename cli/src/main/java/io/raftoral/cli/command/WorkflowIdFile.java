@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -64,6 +65,12 @@ final class WorkflowIdFile {
       return "has an invisible character, or a space at its start or end";
     } else if (QUOTED.matcher(line).find()) {
       return "has quotes, or ends in a separator";
+    }
+    for (Normalizer.Form form : List.of(Normalizer.Form.NFC, Normalizer.Form.NFD)) {
+      String spelling = Normalizer.normalize(line, form);
+      if (isUnlistedRun.test(spelling)) {
+        return "encodes its accents differently from the ID \"" + spelling + "\"";
+      }
     }
     var words = WORD.matcher(line).results().toList();
     for (int first = 0; first < words.size(); first++) {

@@ -118,4 +118,10 @@ class RecoveryFilesTest {
         .containsExactly("a", "it's late", "a b");
     assertThat(unknown).containsExactly("it's late", "a b");
   }
+
+  @Test
+  void anIdWithDecomposedAccentsIsRefused() {
+    assertThatThrownBy(() -> WorkflowIdFile.read(file("cafe\u0301"), "café"::equals, _ -> {}))
+        .hasMessageContainingAll("line 1", "accents");
+  }
 }

@@ -706,11 +706,12 @@ abstract class StartsContract {
         });
     // The first error hits a batch, and the second the count that follows it.
     AtomicInteger errors = new AtomicInteger(2);
+    Thread caller = Thread.currentThread();
     DataSource faulty =
         new FaultySource(
             source(),
             () -> {
-              if (errors.getAndDecrement() > 0) {
+              if (!Thread.currentThread().equals(caller) && errors.getAndDecrement() > 0) {
                 throw new OutOfMemoryError("injected");
               }
             });
