@@ -139,14 +139,8 @@ public final class MemberChanges {
               + existingMember.get().address()
               + "; change its address with updateAddress or `raftoral cluster move`");
     }
-    if (wasRemoved(roster, name)) {
-      requireUpgrade(name + " was removed, and reusing its name");
-      if (roster.latestId(name) != memberId) {
-        throw refused(
-            Kind.BAD_REQUEST,
-            name
-                + " was removed after this request was made, or the client is older than release 0.5.0");
-      }
+    if (wasRemoved(roster, name) && roster.latestId(name) != memberId) {
+      throw refused(Kind.BAD_REQUEST, name + " was removed after this request was made");
     }
     requireUsableAddress(roster, name, address);
     if (existingMember.isEmpty() && roster.nodes().size() == 1) {
@@ -189,7 +183,6 @@ public final class MemberChanges {
     if (wasReplaced(roster, name, memberId)) {
       throw refused(Kind.BAD_REQUEST, name + " was replaced after this request was made");
     }
-    requireUpgrade("changing an address");
     requireUsableAddress(roster, name, address);
     Roster.Node moved =
         new Roster.Node(node.id(), name, address, node.standing(), true, node.drained());
@@ -238,15 +231,6 @@ public final class MemberChanges {
 
   private static boolean wasReplaced(Roster roster, String name, long memberId) {
     return memberId != 0 && roster.latestId(name) > memberId;
-  }
-
-  private void requireUpgrade(String what) {
-    if (!state.supportsMovesAndReuse()) {
-      throw refused(
-          Kind.UNAVAILABLE,
-          what
-              + " requires that every member has run release 0.5.0 or later: upgrade or remove the others");
-    }
   }
 
   private void requireUsableAddress(Roster roster, String name, String address) {

@@ -34,12 +34,6 @@ public interface ReplicatedMembership {
   /** Starts a leadership transfer to {@code node}. */
   void transferLeadership(long node);
 
-  /**
-   * Returns whether every member is known to run release 0.5.0 or later, which is required to
-   * change a member's address or to reuse a removed member's name.
-   */
-  boolean supportsMovesAndReuse();
-
   /** Returns whether a learner is a standby, which must not be promoted. */
   default boolean isStandby(long node) {
     return false;

@@ -34,7 +34,7 @@ final class AdminRequests {
   private final MemberChanges changes;
   private final Group group;
   private final ReadQueue reads;
-  private final BooleanSupplier formatUndecided;
+  private final BooleanSupplier formatPending;
   private final ReplicaHost host;
   private final Duration timeout;
   private final Set<PendingChange> pending = new LinkedHashSet<>();
@@ -45,7 +45,7 @@ final class AdminRequests {
       MemberTable members,
       Group group,
       ReadQueue reads,
-      BooleanSupplier formatUndecided,
+      BooleanSupplier formatPending,
       ReplicaHost host,
       Duration timeout) {
     this.state = state;
@@ -53,7 +53,7 @@ final class AdminRequests {
     this.changes = new MemberChanges(state, group, members, members.roster(), host);
     this.group = group;
     this.reads = reads;
-    this.formatUndecided = formatUndecided;
+    this.formatPending = formatPending;
     this.host = host;
     this.timeout = timeout;
   }
@@ -248,13 +248,12 @@ final class AdminRequests {
             .isPresent()) {
       return transferLeadership(request.getName());
     }
-    // Some changes need the newest format, and must not be rejected just before the cluster adopts
-    // it.
-    if (formatUndecided.getAsBoolean()) {
+    // A server that does not support the format may misread a membership change.
+    if (formatPending.getAsBoolean()) {
       return CompletableFuture.completedFuture(
           PeerClient.response(
               ServerProto.PeerResponse.Code.CODE_NO_LEADER,
-              "the leader is still negotiating the cluster's format"));
+              FormatNegotiation.PENDING));
     }
     // A new leader may still be replaying its log, and must not decide from an old roster.
     return reads

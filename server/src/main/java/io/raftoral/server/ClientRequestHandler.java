@@ -31,10 +31,8 @@ record ClientRequestHandler(ServerReplica replica, MemberTable members, int maxS
           members.self().name() + " accepts no remote clients; start it with acceptClients()");
     }
     boolean reads = batch.getKind() == ClientBatch.Kind.KIND_READ;
-    if (!reads && !replica.state.settings().hasFormat3()) {
-      return reject(
-          PeerResponse.Code.CODE_NO_LEADER,
-          "client sessions are unavailable until the cluster has a leader and all members have been up with release 0.6.0 or later");
+    if (!reads && replica.format.isPending()) {
+      return reject(PeerResponse.Code.CODE_NO_LEADER, FormatNegotiation.PENDING);
     }
     if (!isWellFormed(batch)) {
       return reject(

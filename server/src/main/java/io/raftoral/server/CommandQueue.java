@@ -197,7 +197,7 @@ final class CommandQueue {
     while (!backlog.isEmpty() && size < window.limit()) {
       addToWindow(backlog.remove());
     }
-    if (stopReason != null || role.leader() == Message.NOBODY || waitsForTimestamps()) {
+    if (stopReason != null || role.leader() == Message.NOBODY || format.isPending()) {
       return;
     }
     if (role.leads()) {
@@ -240,14 +240,6 @@ final class CommandQueue {
             }
           }
         });
-  }
-
-  /**
-   * Returns whether sending must wait because the state machine uses {@link CommandContext}, but
-   * the cluster's format does not yet give commands a timestamp.
-   */
-  private boolean waitsForTimestamps() {
-    return state.usesContext && state.settings().isLegacy();
   }
 
   /**
@@ -429,13 +421,13 @@ final class CommandQueue {
     List<Pending> expired;
     List<Pending> shed;
     boolean overloaded;
-    boolean timestampsUnavailable;
+    boolean formatPending;
     synchronized (this) {
       expired = removeWhile(timedOut);
       expired.addAll(removeFromBacklog(backlog, timedOut));
       shed = removeFromBacklog(backlog.reversed(), each -> isBacklogTooLong(size(), nowNanos));
       overloaded = leaderOverloaded;
-      timestampsUnavailable = waitsForTimestamps() && role.leader() != Message.NOBODY;
+      formatPending = format.isPending() && role.leader() != Message.NOBODY;
       backingOff = false;
       window.advance(nowNanos);
       send();
@@ -446,9 +438,8 @@ final class CommandQueue {
       fail(
           expired,
           overloaded ? Reason.OVERLOADED : Reason.UNAVAILABLE,
-          timestampsUnavailable
-              ? "the state machine uses CommandContext, which is unavailable because "
-                  + format.describeObstacle()
+          formatPending
+              ? FormatNegotiation.PENDING
               : (overloaded
                       ? "the leader was overloaded and did not accept the command"
                       : "no leader accepted the command")

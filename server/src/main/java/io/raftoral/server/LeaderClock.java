@@ -77,8 +77,7 @@ final class LeaderClock {
             .toArray();
     int needed = voters.size() / 2;
     long limit = needed == 0 ? UNLIMITED : others[others.length - needed];
-    long[] reported = Arrays.stream(others).filter(offset -> offset != UNLIMITED).toArray();
-    floorMs = reported.length > needed ? reported[reported.length - needed - 1] : UNKNOWN;
+    floorMs = others.length > needed ? others[others.length - needed - 1] : UNKNOWN;
     limitMs = limit;
     long skewMs = limit == UNKNOWN ? 0 : skewMs(ClockReading.of(driver), limit);
     if (skewMs != 0 && !reportedSkew) {
@@ -93,10 +92,8 @@ final class LeaderClock {
 
   private long offsetMs(long node) {
     PeerProbes.ProbedPeer peer = probes.get(node);
-    if (peer.status().hasWallMs()) {
-      return peer.status().getWallMs() - Math.floorDiv(peer.contactNanos(), 1_000_000);
-    }
-    // Releases before 0.6.0 report no clock.
-    return peer.status().getNewestFormat() == 0 ? UNKNOWN : UNLIMITED;
+    return peer.status().hasWallMs()
+        ? peer.status().getWallMs() - Math.floorDiv(peer.contactNanos(), 1_000_000)
+        : UNKNOWN;
   }
 }

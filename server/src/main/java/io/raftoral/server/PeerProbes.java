@@ -25,12 +25,6 @@ import org.slf4j.Logger;
 final class PeerProbes {
   private static final Logger log = QueuedLog.of(PeerProbes.class);
 
-  /** The status assumed for a member of release 0.4.0, which rejects status requests. */
-  private static final ServerProto.ProbeResult LEGACY =
-      ServerProto.ProbeResult.newBuilder()
-          .setNewestFormat(ReplicatedSettings.LEGACY.format())
-          .build();
-
   private final MemberTable members;
   private final ReplicaHost host;
   private final long intervalMs;
@@ -48,11 +42,7 @@ final class PeerProbes {
    * @param lag the lag at the time of that response
    */
   record ProbedPeer(
-      ServerProto.ProbeResult status, boolean responsive, long contactNanos, long lag) {
-    boolean isLegacy() {
-      return status.getNewestFormat() == ReplicatedSettings.LEGACY.format();
-    }
-  }
+      ServerProto.ProbeResult status, boolean responsive, long contactNanos, long lag) {}
 
   PeerProbes(MemberTable members, ReplicaHost host, long intervalMs) {
     this.members = members;
@@ -116,10 +106,10 @@ final class PeerProbes {
   private synchronized ProbedPeer update(long node, ServerProto.@Nullable PeerResponse response) {
     ProbedPeer before = get(node);
     ProbedPeer now;
-    if (response == null) {
+    if (response == null || !response.hasProbe()) {
       now = new ProbedPeer(before.status(), false, before.contactNanos(), before.lag());
     } else {
-      ServerProto.ProbeResult status = response.hasProbe() ? response.getProbe() : LEGACY;
+      ServerProto.ProbeResult status = response.getProbe();
       now = new ProbedPeer(status, true, host.nanoTime(), lagOf(status.getAppliedIndex()));
     }
     peers.put(node, now);
@@ -144,7 +134,7 @@ final class PeerProbes {
         member.name(),
         peer.responsive(),
         Duration.ofNanos(host.nanoTime() - peer.contactNanos()),
-        peer.isLegacy() ? OptionalLong.empty() : OptionalLong.of(lag),
+        OptionalLong.of(lag),
         peer.status().getStalled());
   }
 }

@@ -139,8 +139,7 @@ record PeerRequestHandler(
   private boolean isValid(byte[] command, long origin) {
     return command.length <= RequestLimits.MAX_COMMAND_BYTES + LogCommand.MAX_OVERHEAD_BYTES
         && LogCommand.isApplicationCommand(command, 0, command.length)
-        && LogCommand.decode(command, 0).node() == origin
-        && (command[0] != LogCommand.CLIENT || replica.state.settings().hasFormat3());
+        && LogCommand.decode(command, 0).node() == origin;
   }
 
   private static CompletableFuture<ServerProto.PeerResponse> invalid(String message) {

@@ -10,8 +10,7 @@ import java.util.OptionalLong;
  * @param responsive whether the member responded to the latest status request
  * @param sinceLastContact the time since its last response, or since this server first knew of it
  *     if it has never responded
- * @param lag the number of committed log entries that it is not known to have applied; empty if the
- *     member does not report it
+ * @param lag the number of committed log entries that it is not known to have applied; never empty
  * @param stalled whether its state machine has stopped making progress
  */
 public record RaftMemberStatus(

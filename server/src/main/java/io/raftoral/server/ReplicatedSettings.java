@@ -23,10 +23,6 @@ record ReplicatedSettings(int format, long requestIdRetentionMs, long maxRequest
     return format >= 3;
   }
 
-  ReplicatedSettings withFormat(int other) {
-    return new ReplicatedSettings(other, requestIdRetentionMs, maxRequestIdBytes);
-  }
-
   boolean isLegacy() {
     return format == LEGACY.format;
   }

@@ -136,7 +136,7 @@ public final class ServerReplica {
     probes = new PeerProbes(members, host, electionTimeoutMs);
     driver = opened.driver();
     clock = new LeaderClock(identity.node(), driver, probes);
-    format = new FormatNegotiation(state, members, probes, clock, opened, options);
+    format = new FormatNegotiation(state, members, clock, group, options);
     stalls = new StallDetector(identity.node(), state, probes, group, electionTimeoutMs);
     snapshots = new SnapshotJobs(identity.node(), state, host);
     scheduler =
@@ -152,7 +152,7 @@ public final class ServerReplica {
             members,
             group,
             reads,
-            () -> format.isUndecided(role.term()),
+            format::isPending,
             host,
             limits.timeout());
     refresher = new MembershipRefresher(members, applied, host, new Peers());
@@ -198,10 +198,7 @@ public final class ServerReplica {
     polledRole = current;
     clock.poll(raft);
     boolean lacksTime = clock.read() == null;
-    probes.poll(
-        raft.commit(),
-        current.leader() != Message.NOBODY && lacksTime
-            || current.leads() && format.isUndecided(raft.term()));
+    probes.poll(raft.commit(), current.leader() != Message.NOBODY && lacksTime);
     format.poll(raft);
     stalls.poll(raft, intervalMs);
     if (scheduler.takeRepeatedExportFailure()) {
@@ -215,12 +212,11 @@ public final class ServerReplica {
       format.propose(
           List.of(new byte[] {LogCommand.EVICT}), raft.term(), Group.ProposalListener.IGNORE);
     }
-    monitorAfter(state.settings().isLegacy() || lacksTime ? SWEEP_MS : MONITOR_MS);
+    monitorAfter(format.isPending() || lacksTime ? SWEEP_MS : MONITOR_MS);
   }
 
-  /** Before format 3 only new IDs evict expired ones, so refusing them would never end. */
   private boolean isRequestIdMemoryFull() {
-    return state.settings().hasFormat3() && (peerMemoryFull || host.isRequestIdMemoryFull());
+    return peerMemoryFull || host.isRequestIdMemoryFull();
   }
 
   ServerProto.ProbeResult probeResult() {
@@ -462,11 +458,6 @@ public final class ServerReplica {
     @Override
     public void transferLeadership(long node) {
       group.transferLeadership(node);
-    }
-
-    @Override
-    public boolean supportsMovesAndReuse() {
-      return !state.settings().isLegacy();
     }
   }
 

@@ -175,8 +175,6 @@ final class StallDetector {
     return peer.responsive()
         && !peer.status().getStalled()
         && (stalled || !peer.status().getSnapshotStalled())
-        && (peer.isLegacy()
-            || peer.status().getAppliedIndex()
-                >= Math.min(raft.commit(), state.applied().index() + 1));
+        && peer.status().getAppliedIndex() >= Math.min(raft.commit(), state.applied().index() + 1);
   }
 }

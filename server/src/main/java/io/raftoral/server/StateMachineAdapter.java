@@ -57,7 +57,6 @@ final class StateMachineAdapter implements StateMachine {
   private static final long ACTIVE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** Whether the application overrides the {@code apply} method that receives the time. */
-  final boolean usesContext;
 
   final ServiceTime queryTime = new ServiceTime();
 
@@ -157,10 +156,9 @@ final class StateMachineAdapter implements StateMachine {
     this.self = self;
     this.session = session;
     this.snapshotThresholdBytes = snapshotThresholdBytes;
-    usesContext = usesContext(application);
     OptionalLong flushed = application.flush();
     onDisk = flushed.isPresent();
-    if (onDisk && !usesContext) {
+    if (onDisk && !usesContext(application)) {
       throw new RaftServerException(
           applicationName()
               + " overrides flush, so it must override apply(command, context) and store context.sequence()",

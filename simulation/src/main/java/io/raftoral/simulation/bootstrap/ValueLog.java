@@ -132,11 +132,6 @@ final class ValueLog implements StateMachine, ReplicatedMembership {
   }
 
   @Override
-  public boolean supportsMovesAndReuse() {
-    return true;
-  }
-
-  @Override
   public long durableIndex() {
     return baseIndex;
   }

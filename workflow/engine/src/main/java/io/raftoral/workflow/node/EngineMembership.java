@@ -42,11 +42,6 @@ record EngineMembership(WorkflowEngine engine) implements ReplicatedMembership {
   }
 
   @Override
-  public boolean supportsMovesAndReuse() {
-    return true;
-  }
-
-  @Override
   public boolean isStandby(long node) {
     return engine.standbys().contains(node);
   }
