@@ -252,8 +252,7 @@ final class AdminRequests {
     if (formatPending.getAsBoolean()) {
       return CompletableFuture.completedFuture(
           PeerClient.response(
-              ServerProto.PeerResponse.Code.CODE_NO_LEADER,
-              FormatNegotiation.PENDING));
+              ServerProto.PeerResponse.Code.CODE_NO_LEADER, FormatNegotiation.PENDING));
     }
     // A new leader may still be replaying its log, and must not decide from an old roster.
     return reads

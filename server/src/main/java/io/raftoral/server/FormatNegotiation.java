@@ -5,7 +5,6 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
-import io.raftoral.raft.driver.DriverHost;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.message.Message;
 import io.raftoral.server.internal.ReplicaOptions;
@@ -55,7 +54,9 @@ final class FormatNegotiation {
             options.maxRequestIdBytes());
   }
 
-  /** Proposes copies of the commands in {@code term}, or rejects them until the format is raised. */
+  /**
+   * Proposes copies of the commands in {@code term}, or rejects them until the format is raised.
+   */
   void propose(List<byte[]> commands, long term, Group.ProposalListener listener) {
     ClusterClock.ClockReading now = clock.read();
     if (isPending() || now == null) {

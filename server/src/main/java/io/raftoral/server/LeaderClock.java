@@ -4,7 +4,6 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.DriverHost;
 import io.raftoral.server.ClusterClock.ClockReading;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -148,13 +148,7 @@ public final class ServerReplica {
     reads = new ReadQueue(group, opened.driver(), state, host, limits);
     admin =
         new AdminRequests(
-            applied,
-            members,
-            group,
-            reads,
-            format::isPending,
-            host,
-            limits.timeout());
+            applied, members, group, reads, format::isPending, host, limits.timeout());
     refresher = new MembershipRefresher(members, applied, host, new Peers());
     state.observe(applied);
   }

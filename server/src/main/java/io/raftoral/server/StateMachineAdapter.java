@@ -56,8 +56,6 @@ final class StateMachineAdapter implements StateMachine {
   /** A server counts as a source of load for this long after its last command. */
   private static final long ACTIVE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Whether the application overrides the {@code apply} method that receives the time. */
-
   final ServiceTime queryTime = new ServiceTime();
 
   private final ServiceTime applyTime = new ServiceTime();

@@ -2,6 +2,7 @@ package io.raftoral.benchmarks.workflow;
 
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.time.Instant;
@@ -83,6 +84,6 @@ public class ArgumentsBenchmark {
   /** The baseline: serializes the argument to JSON. */
   @Benchmark
   public byte[] json() {
-    return Payloads.of(3).encode("order", Order.class, order);
+    return Payloads.of(Format.NEWEST).encode("order", Order.class, order);
   }
 }

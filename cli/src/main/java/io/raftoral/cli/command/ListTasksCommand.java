@@ -57,7 +57,7 @@ final class ListTasksCommand implements Callable<Integer> {
     }
     if (!status.unresponsiveNodes().isEmpty()) {
       screen.line(
-          "warning: the counts omit nodes that did not respond or run an older release: "
+          "warning: the counts omit nodes that did not respond: "
               + String.join(", ", status.unresponsiveNodes()));
     }
     return ExitCode.OK;

@@ -90,8 +90,7 @@ final class RunSourceOptions {
           + ", and is now only in the export: add --exported to read it. Starting it again repeats its side effects";
     } catch (RaftoralException failed) {
       boolean absent =
-          ProtocolClient.isUnsupported(failed)
-              || failed instanceof RefusedException refused && refused.code() == unknown.code();
+          failed instanceof RefusedException refused && refused.code() == unknown.code();
       return unknown.getMessage() + (absent ? "" : ". It may be exported: " + failed.getMessage());
     }
   }

@@ -3,7 +3,6 @@ package io.raftoral.cli.command;
 import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
-import io.raftoral.workflow.client.RunTargets;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,7 +38,7 @@ final class TargetRunOptions {
    * Selects the current run unless {@code --run} is given, so that all requests concern one run.
    */
   void pin(RaftoralClient client, String id) {
-    if (number == null && RunTargets.areSupported(client)) {
+    if (number == null) {
       number = client.describe(id).summary().run();
     }
   }

@@ -439,7 +439,7 @@ public final class RestoreReconciler {
       if (refused.retryable()) {
         throw refused;
       }
-      // A member runs release 0.6.0, or the caller is no operator.
+      // The caller is no operator.
       if (misplaced.isEmpty()) {
         Transactions.LOG.warn(
             "the order of the signals of workflow \"{}\" was not checked: {}",

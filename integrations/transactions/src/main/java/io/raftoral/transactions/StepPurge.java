@@ -60,7 +60,7 @@ final class StepPurge {
     cluster = new ClusterIdentity(status.cluster(), status.clusterId());
     if (cluster.id().isEmpty()) {
       Transactions.LOG.warn(
-          "cluster {} did not report its ID, so its steps are not purged: upgrade all nodes to 0.4.0 or newer",
+          "cluster {} did not report its ID, so its steps are not purged: start all its members with release 0.10.0 or later",
           cluster.name());
     }
     cutoffMs =

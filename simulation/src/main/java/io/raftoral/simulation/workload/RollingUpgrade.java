@@ -12,6 +12,7 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.HashMap;
@@ -149,7 +150,7 @@ final class RollingUpgrade {
   /** The group's format once everything up to {@code index} is applied. */
   private int format(long index) {
     Map.Entry<Long, Integer> raise = formatUpgrades.floorEntry(index);
-    return raise == null ? Format.FIRST : raise.getValue();
+    return raise == null ? GroupMetadata.EMPTY.format() : raise.getValue();
   }
 
   /** A node has written a record while it applies entries. */

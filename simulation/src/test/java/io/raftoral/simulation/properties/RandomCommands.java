@@ -66,7 +66,7 @@ final class RandomCommands {
     nowMs = state.nowMs() + random.nextInt(random.nextInt(10) == 0 ? 400_000 : 50);
     Command command = null;
     while (command == null) {
-      command = has(Format.SEVENTH) && random.nextInt(4) == 0 ? rareCommand() : commonCommand();
+      command = has(7) && random.nextInt(4) == 0 ? rareCommand() : commonCommand();
     }
     return command;
   }
@@ -174,7 +174,7 @@ final class RandomCommands {
               : new Command.RetimeSchedule(nowMs, "s0", schedule.progress().nextMs(), nowMs + 30);
       case 15 -> new Command.MigrateFinished(nowMs, 2);
       default ->
-          has(Format.EIGHTH)
+          has(8)
               ? new Command.ContinueWork(nowMs, state.applier.nextStep() + random.nextInt(2))
               : null;
     };
@@ -313,7 +313,7 @@ final class RandomCommands {
   }
 
   private boolean formatSupportsQueues() {
-    return has(Format.THIRD);
+    return has(3);
   }
 
   private @Nullable QueueEntry entry() {
@@ -402,7 +402,7 @@ final class RandomCommands {
       outcomes.add(
           switch (random.nextInt(remaining == 0 ? 10 : 8)) {
             case 0 ->
-                has(Format.FIFTH) && random.nextBoolean()
+                has(5) && random.nextBoolean()
                     ? encoded(
                         new Outcome.MessageSent(
                             "w" + random.nextInt(6),

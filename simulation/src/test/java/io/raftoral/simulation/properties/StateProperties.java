@@ -66,10 +66,7 @@ class StateProperties {
 
   @Property(tries = 5, shrinking = ShrinkingMode.OFF)
   void longPerKeyQueuesHaveOneOrderInEveryFormat(@ForAll long seed) {
-    runBurst(
-        seed,
-        new Random(seed).nextInt(Format.THIRD, Format.NEWEST + 1),
-        Bursts.Burst.PARKED_EFFECTS);
+    runBurst(seed, new Random(seed).nextInt(3, Format.NEWEST + 1), Bursts.Burst.PARKED_EFFECTS);
   }
 
   private static void runBurst(long seed, int format, Bursts.Burst burst) {

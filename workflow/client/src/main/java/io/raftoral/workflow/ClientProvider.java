@@ -67,9 +67,8 @@ public interface ClientProvider {
     }
 
     /**
-     * The only place that recognizes a refusal by its message. Nodes before 0.8.0 send no detail,
-     * and an exception that an interceptor has copied lacks it. Older clients match the same
-     * phrases.
+     * The only place that recognizes a refusal by its message. An exception that an interceptor has
+     * copied lacks the detail, and a denial must not count as a permanent failure.
      */
     public static RefusalDetail infer(String message) {
       if (message.matches("[\\w.-]+ is not authorized: .*")) {

@@ -3,7 +3,6 @@ package io.raftoral.workflow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftoral.workflow.base.CronExpression;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Objects;
@@ -22,39 +21,37 @@ class CronSyntaxTest {
       delimiter = '|',
       textBlock =
           """
-          0 10 L * *        | 2027-01-31 | 2027-02-28 | true
-          0 10 L-2 * ?      | 2027-01-29 | 2027-02-26 | true
-          0 10 LW * *       | 2027-01-29 | 2027-02-26 | true
-          0 10 1W 5,8 *     | 2027-05-03 | 2027-08-02 | true
-          0 10 10W 1,4 *    | 2027-01-11 | 2027-04-09 | true
-          0 10 15,L * *     | 2027-01-15 | 2027-01-31 | true
-          0 10 * * 1#1      | 2027-01-04 | 2027-02-01 | true
-          0 10 ? * MON      | 2027-01-04 | 2027-01-11 | true
-          0 10 * * fril     | 2027-01-29 | 2027-02-26 | true
-          0 10 * * SAT-SUN  | 2027-01-02 | 2027-01-03 | true
-          0 10 L * MON#1    | 2027-01-04 | 2027-01-31 | true
-          0 0 10 ? * MON#1  | 2027-01-04 | 2027-02-01 | true
-          0 0 10 * * SUN#5  | 2027-01-31 | 2027-05-30 | true
-          0 0 10 ? 2 MON#5  | 2044-02-29 | 2072-02-29 | true
-          0 10 * * Friday   | 2027-01-01 | 2027-01-08 | true
-          0 10 * * FRIDAYL  | 2027-01-29 | 2027-02-26 | true
-          0 10 1 MARCH-april * | 2027-03-01 | 2027-04-01 | true
-          */60 10 * * *     | 2027-01-01 | 2027-01-02 | true
-          0/60 0 10/24 * * * | 2027-01-01 | 2027-01-02 | true
-          0 10 1-2 * MON    | 2027-01-01 | 2027-01-02 | false
-          0 10 */2 * MON    | 2027-01-11 | 2027-01-25 | false
-          0 10 * * SUN-SUN  | 2027-01-03 | 2027-01-10 | false
-          0 10 * * SAT-7    | 2027-01-02 | 2027-01-03 | false
-          0 10 * JUL WED    | 2027-07-07 | 2027-07-14 | false
-          0 10 * * FRİ      | 2027-01-01 | 2027-01-08 | false
+          0 10 L * *        | 2027-01-31 | 2027-02-28
+          0 10 L-2 * ?      | 2027-01-29 | 2027-02-26
+          0 10 LW * *       | 2027-01-29 | 2027-02-26
+          0 10 1W 5,8 *     | 2027-05-03 | 2027-08-02
+          0 10 10W 1,4 *    | 2027-01-11 | 2027-04-09
+          0 10 15,L * *     | 2027-01-15 | 2027-01-31
+          0 10 * * 1#1      | 2027-01-04 | 2027-02-01
+          0 10 ? * MON      | 2027-01-04 | 2027-01-11
+          0 10 * * fril     | 2027-01-29 | 2027-02-26
+          0 10 * * SAT-SUN  | 2027-01-02 | 2027-01-03
+          0 10 L * MON#1    | 2027-01-04 | 2027-01-31
+          0 0 10 ? * MON#1  | 2027-01-04 | 2027-02-01
+          0 0 10 * * SUN#5  | 2027-01-31 | 2027-05-30
+          0 0 10 ? 2 MON#5  | 2044-02-29 | 2072-02-29
+          0 10 * * Friday   | 2027-01-01 | 2027-01-08
+          0 10 * * FRIDAYL  | 2027-01-29 | 2027-02-26
+          0 10 1 MARCH-april * | 2027-03-01 | 2027-04-01
+          */60 10 * * *     | 2027-01-01 | 2027-01-02
+          0/60 0 10/24 * * * | 2027-01-01 | 2027-01-02
+          0 10 1-2 * MON    | 2027-01-01 | 2027-01-02
+          0 10 */2 * MON    | 2027-01-11 | 2027-01-25
+          0 10 * * SUN-SUN  | 2027-01-03 | 2027-01-10
+          0 10 * * SAT-7    | 2027-01-02 | 2027-01-03
+          0 10 * JUL WED    | 2027-07-07 | 2027-07-14
+          0 10 * * FRİ      | 2027-01-01 | 2027-01-08
           """)
-  void anExpressionIsDueOnTheDaysThatItNames(
-      String expression, String first, String second, boolean isExtended) {
+  void anExpressionIsDueOnTheDaysThatItNames(String expression, String first, String second) {
     ScheduleTiming timing = ScheduleTiming.cron(expression, UTC);
 
     assertThat(timing.next(NEW_YEAR)).isEqualTo(first + "T10:00:00Z");
     assertThat(timing.next(Instant.parse(first + "T10:00:00Z"))).isEqualTo(second + "T10:00:00Z");
-    assertThat(CronExpression.parse(expression).isExtended()).isEqualTo(isExtended);
   }
 
   @ParameterizedTest

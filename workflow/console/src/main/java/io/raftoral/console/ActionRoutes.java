@@ -154,8 +154,7 @@ final class ActionRoutes {
           };
       return waits.around(send).answer(call).withHeaders(Map.of("Location", location));
     }
-    // A plain start is idempotent by its workflow ID, and is the only kind that release 0.1.0
-    // supports.
+    // A plain start is idempotent by its workflow ID.
     boolean plain =
         again == IdReuse.NEVER
             && signal == null
@@ -316,10 +315,7 @@ final class ActionRoutes {
     }
     long run = target(call);
     RaftoralClient acting = clientFor(call);
-    if (run == 0
-        && requestedPosition == null
-        && !call.dryRun()
-        && RunTargets.areSupported(client)) {
+    if (run == 0 && requestedPosition == null && !call.dryRun()) {
       // The suggested position is valid only for the run that it is computed from.
       run = client.describe(id).summary().run();
       acting = acting.forRun(run);
@@ -427,10 +423,7 @@ final class ActionRoutes {
     return Json.ok(ReplicasView.of(replicas, command));
   }
 
-  /**
-   * Returns the nodes that execute the run. Release 0.2.0 reports no owner, and executes all runs
-   * on the leader.
-   */
+  /** Returns the run's owner, or every active node if it has none. */
   private List<String> ownersOf(String id) {
     String owner = client.describe(id).owner();
     return owner != null

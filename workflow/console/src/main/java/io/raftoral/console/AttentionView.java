@@ -18,7 +18,7 @@ import java.util.Set;
 /**
  * The runs that need an operator although they have not failed, or not only failed.
  *
- * @param failing the failing steps; empty while a member runs an older release
+ * @param failing the failing steps; empty if they cannot be read
  * @param waiting the runs that wait for an operator, by step
  * @param unsettled the number of open or recently finished runs that have {@link
  *     RunSearch#ATTENTION}

@@ -18,7 +18,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.base.ShellWords;
-import io.raftoral.workflow.client.RunTargets;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -144,10 +143,8 @@ final class BatchRoutes {
             () -> {
               requirePreviewOfEmptyCondition(call, task, start);
               Targets targets = targets(start, asOf);
-              // A retry applies to any run, and older members support neither queues nor run
-              // numbers.
-              boolean usesRunNumbers =
-                  action != BatchAction.RETRY && RunTargets.areSupported(client);
+              // A retry applies to any run.
+              boolean usesRunNumbers = action != BatchAction.RETRY;
               EndingOrder order =
                   task.ends() && usesRunNumbers
                       ? EndingOrder.of(client, targets.workflows(), targets.found())

@@ -94,8 +94,8 @@ final class ClusterRoutes {
     try {
       RunMatches found = client.search(recentFailures);
       return new Failed(found.total(), found.failures().stream().limit(MAX_ERRORS).toList());
-    } catch (RefusedException older) {
-      // Nodes of an older release cannot exclude superseded runs.
+    } catch (RefusedException unavailable) {
+      // The rest of the overview is still useful.
       return new Failed(0, List.of());
     }
   }

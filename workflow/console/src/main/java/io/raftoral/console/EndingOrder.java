@@ -71,8 +71,8 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
   private static boolean anyQueueHasWaiters(RaftoralClient client) {
     try {
       return client.queues().list().stream().anyMatch(queue -> queue.waiting() > 0);
-    } catch (RefusedException ofAnOlderRelease) {
-      // A cluster with an older member has no queues. The batch reports other refusals per run.
+    } catch (RefusedException unavailable) {
+      // The batch reports refusals per run.
       return false;
     }
   }

@@ -69,9 +69,7 @@ final class ExportFallback {
       try {
         return same.action().answer(call);
       } catch (RefusedException failed) {
-        throw failed.code() == refused.code() || ProtocolClient.isUnsupported(failed)
-            ? refused
-            : failed;
+        throw failed.code() == refused.code() ? refused : failed;
       }
     }
   }

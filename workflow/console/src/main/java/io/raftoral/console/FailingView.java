@@ -33,7 +33,7 @@ record FailingView(
     return groups.stream().map(FailingView::of).toList();
   }
 
-  /** Reads groups that only supplement a response, which older clusters must still give. */
+  /** Reads groups that only supplement a response, so a refusal must not fail it. */
   static List<FailingView> ifRecorded(Supplier<List<FailingStepGroup>> groups) {
     try {
       return of(groups.get());

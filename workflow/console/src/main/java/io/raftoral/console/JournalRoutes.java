@@ -33,8 +33,6 @@ final class JournalRoutes {
   private static final int MAX_RESTARTS = 10;
 
   /** In a page token, precedes the last position that was returned from a partial page. */
-  private static final char POSITION_SEPARATOR = '~';
-
   private final RaftoralClient client;
 
   /** Whether the client reads an exported run. */
@@ -111,50 +109,13 @@ final class JournalRoutes {
             }));
   }
 
-  /**
-   * Returns at most {@code limit} entries. Release 0.2.0 and older ignore the limit, so the token
-   * of a partial page includes the last position returned.
-   */
   private JournalView page(String id, String token, int limit, Values values) {
-    int separatorIndex = token.indexOf(POSITION_SEPARATOR);
-    String nodeToken = separatorIndex < 0 ? token : token.substring(0, separatorIndex);
-    String last = separatorIndex < 0 ? "" : token.substring(separatorIndex + 1);
-    HistoryDetails details =
-        client.historyDetails(id, nodeToken, last.isEmpty() ? limit : HistoryPage.MAX_PAGE_SIZE);
-    HistoryPage page = details.page();
-    int from = last.isEmpty() ? 0 : indexAfter(page, last);
-    while (from < 0 && !page.nextPageToken().isEmpty()) {
-      nodeToken = page.nextPageToken();
-      details = fullPage(id, nodeToken);
-      page = details.page();
-      from = indexAfter(page, last);
-    }
-    if (from < 0) {
-      throw ProblemException.badRequest("\"" + token + "\" is not a page token of this journal");
-    }
-    int to = Math.min(page.entries().size(), from + limit);
-    String next =
-        to == page.entries().size()
-            ? page.nextPageToken()
-            : nodeToken + POSITION_SEPARATOR + positionOf(page.entries().get(to - 1));
-    return JournalView.of(new HistoryPage(page.entries().subList(from, to), next), details, values);
+    HistoryDetails details = client.historyDetails(id, token, limit);
+    return JournalView.of(details.page(), details, values);
   }
 
   private HistoryDetails fullPage(String id, String token) {
     return client.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
-  }
-
-  private static int indexAfter(HistoryPage page, String last) {
-    for (int i = 0; i < page.entries().size(); i++) {
-      if (positionOf(page.entries().get(i)).equals(last)) {
-        return i + 1;
-      }
-    }
-    return -1;
-  }
-
-  private static String positionOf(HistoryEntry entry) {
-    return entry.branch() + entry.position();
   }
 
   /** The token of a journal's first page. */

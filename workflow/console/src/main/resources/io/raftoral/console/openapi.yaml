@@ -1181,7 +1181,7 @@ components:
       description: |
         The number of the intended run, such as the one that an operator has inspected. If the workflow was restarted or its ID reused
         since, the request is rejected with `RUN_ENDED`. A run that continued as new counts as the same run, except for a restart
-        from one of its positions. Rejected while any cluster member runs an older release.
+        from one of its positions.
       schema: {type: integer, format: int64, minimum: 1}
     type:
       name: type
@@ -1442,7 +1442,7 @@ components:
               tasks: {type: array, items: {type: string}}
               running: {type: integer, description: "Leased executions, plus handlers that have not returned since theirs ended"}
               lastSeenMs: {type: integer, format: int64, description: "The time since its last request"}
-        unresponsiveNodes: {type: array, items: {type: string}, description: "Nodes that did not respond or run an older release"}
+        unresponsiveNodes: {type: array, items: {type: string}, description: "Nodes that did not respond"}
 
     TakeRequest:
       type: object

@@ -14,7 +14,6 @@ import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
-import io.raftoral.workflow.wire.Format;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -146,10 +145,9 @@ public final class EngineMachine implements StateMachine {
     return engine.checksum();
   }
 
-  /** Releases up to 0.6.0 wait for their own disk. */
   @Override
   public boolean allowsEarlyApply() {
-    return engine.allowsEarlyApply() && config.format() > Format.SIXTH;
+    return engine.allowsEarlyApply();
   }
 
   @Override

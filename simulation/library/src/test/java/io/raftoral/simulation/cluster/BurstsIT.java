@@ -25,7 +25,6 @@ import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyTable;
 import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.LargeValues;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request.ChangeRecovery;
 import java.io.IOException;
 import java.io.InputStream;
@@ -301,7 +300,7 @@ class BurstsIT {
                 left > 0
                     ? context.continueAsNew(left - 1)
                     : context.receive("never", String.class));
-    replaceCluster(loop.withOldRules(OldRules.THREADS.inFormat(Format.THIRD)));
+    replaceCluster(loop.withOldRules(OldRules.THREADS.inFormat(3)));
     cluster
         .start()
         .client

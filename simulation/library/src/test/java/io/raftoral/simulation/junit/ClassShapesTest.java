@@ -13,7 +13,6 @@ import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -76,8 +75,8 @@ class ClassShapesTest {
   @Test
   void aStoredEdition1RunKeepsTheJsonOfFormat5AndReportsExactlyTheValuesThatDiffer() {
     SoftAssertions softly = new SoftAssertions();
-    Payloads old = Payloads.of(Format.FIFTH);
-    Payloads current = Payloads.of(Format.SIXTH);
+    Payloads old = Payloads.of(5);
+    Payloads current = Payloads.of(6);
     for (Sample sample : SAMPLES) {
       Type type = sample.type.type();
       String shape = sample.shape.toString();

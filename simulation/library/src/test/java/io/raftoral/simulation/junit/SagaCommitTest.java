@@ -12,7 +12,6 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.wire.Format;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -175,7 +174,7 @@ class SagaCommitTest {
 
   @Test
   void aStoredRunOfFormat9StillCompletes() {
-    rules = OldRules.NONE.inFormat(Format.NINTH);
+    rules = OldRules.NONE.inFormat(9);
 
     assertThat(outcomes((context, _) -> pay(context, SagaCommitTest::awaitHandlers)))
         .contains("COMPLETED [charge]");

@@ -60,7 +60,7 @@ class UnhappyPathsIT {
   }
 
   private static int newestEdition(int format) {
-    return format >= Format.NINTH ? 3 : 2;
+    return format >= 9 ? 3 : 2;
   }
 
   private static List<String> replay(Path directory, int format, boolean onRelease)

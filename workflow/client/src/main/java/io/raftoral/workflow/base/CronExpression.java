@@ -15,7 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,17 +130,6 @@ public final class CronExpression {
       throw new IllegalArgumentException(
           "the nicknames are @hourly, @daily, @weekly, @monthly and @yearly");
     }
-  }
-
-  /** Whether the expression has syntax that releases before 0.9.0 refuse. */
-  public boolean isExtended() {
-    return hasSeconds || daysOfMonth.isExtended() || daysOfWeek.isExtended() || hasFullNameOrStep();
-  }
-
-  /** Whether it has a name such as {@code FRIDAY} or a step of 60 or 24, which 0.9.0 refuses. */
-  public boolean hasFullNameOrStep() {
-    return Stream.of(seconds, minutes, hours, months, daysOfWeek)
-        .anyMatch(CronField::hasFullNameOrStep);
   }
 
   /** Returns the first due time after {@code after}, in the same zone, or null if there is none. */

@@ -55,9 +55,6 @@ final class CronField {
   /** The items that depend on the month, such as {@code L} and {@code MON#1}. */
   private final List<Predicate<LocalDate>> dayRules = new ArrayList<>();
 
-  private boolean hasRangeToSunday;
-  private boolean hasFullNameOrStep;
-
   /**
    * Parses a field that is written in upper case.
    *
@@ -133,7 +130,6 @@ final class CronField {
     }
     if (unit == Unit.DAY_OF_WEEK && to == 0 && from > 0) {
       to = SUNDAY;
-      hasRangeToSunday = true;
     }
     if (to < from) {
       throw new IllegalArgumentException(
@@ -156,9 +152,7 @@ final class CronField {
               digits,
               size));
     }
-    int step = number("the " + unit.label + " step", digits, 1, size);
-    hasFullNameOrStep |= step > unit.max;
-    return step;
+    return number("the " + unit.label + " step", digits, 1, size);
   }
 
   private int value(String item) {
@@ -178,7 +172,6 @@ final class CronField {
               item,
               unit == Unit.MONTH ? "JAN to DEC" : "SUN to SAT"));
     }
-    hasFullNameOrStep |= item.length() > 3;
     return unit.min + at / 4;
   }
 
@@ -217,15 +210,5 @@ final class CronField {
 
   boolean hasStarOrStep() {
     return text.contains("*") || text.contains("/");
-  }
-
-  /** Whether the field has a name such as {@code FRIDAY}, or a step of 60 or 24. */
-  boolean hasFullNameOrStep() {
-    return hasFullNameOrStep;
-  }
-
-  /** Whether the field has {@code L}, {@code W}, {@code #}, {@code ?} or a range to Sunday. */
-  boolean isExtended() {
-    return !dayRules.isEmpty() || hasRangeToSunday || text.equals("?");
   }
 }

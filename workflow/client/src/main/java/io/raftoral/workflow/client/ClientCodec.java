@@ -13,7 +13,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Request;
@@ -36,14 +35,8 @@ public final class ClientCodec {
    * @param forwarded whether a node has forwarded the request, which is then not forwarded again
    * @param relayed whether a node sent it to the leader because it cannot reach the workflow's
    *     owner
-   * @param knowsReferences whether the sender recognizes references to the payload store
    */
-  public record Call(Request request, boolean forwarded, boolean relayed, boolean knowsReferences) {
-    /** A request from this release. */
-    public Call(Request request, boolean forwarded, boolean relayed) {
-      this(request, forwarded, relayed, true);
-    }
-
+  public record Call(Request request, boolean forwarded, boolean relayed) {
     /** A request that is not relayed. */
     public Call(Request request, boolean forwarded) {
       this(request, forwarded, false);
@@ -64,7 +57,7 @@ public final class ClientCodec {
         ClientProto.Request.newBuilder()
             .setForwarded(call.forwarded())
             .setRelayed(call.relayed())
-            .setKnowsReferences(call.knowsReferences());
+            .setKnowsReferences(true);
     out.setStrict(call.request() instanceof Request.Strict);
     switch (call.request().plain()) {
       case Request.Strict nested ->
@@ -195,12 +188,8 @@ public final class ClientCodec {
           out.setAskSchedules(
               ClientProto.AskSchedules.newBuilder()
                   .setId(ask.id())
-                  .setKnowsExtendedCron(FormatFeature.EXTENDED_TIMINGS.isIn(ask.clientFormat()))
-                  // The flag alone describes older clients.
-                  .setFormat(
-                      FormatFeature.FULL_CRON_NAMES_AND_STEPS.isIn(ask.clientFormat())
-                          ? ask.clientFormat()
-                          : 0));
+                  .setKnowsExtendedCron(true)
+                  .setFormat(Format.NEWEST));
       case Request.AwaitUpdate await ->
           out.setAwaitUpdate(
               ClientProto.AwaitUpdate.newBuilder()
@@ -212,7 +201,7 @@ public final class ClientCodec {
                   .setWorkflowId(query.workflowId())
                   .setName(query.name())
                   .setArgumentJson(wrap(query.argumentJson()))
-                  .setOpensRefusals(query.opensRefusals()));
+                  .setOpensRefusals(true));
       case Request.AwaitEnd await ->
           out.setAwaitEnd(
               ClientProto.AwaitEnd.newBuilder()
@@ -453,12 +442,7 @@ public final class ClientCodec {
                   in.getAskInbox().getWorkflowId(), in.getAskInbox().getAfterSequence());
           case CHANGE_RECOVERY -> WireCodec.decode(in.getChangeRecovery());
           case ASK_QUEUES -> new Request.AskQueues(in.getAskQueues().getName());
-          case ASK_SCHEDULES ->
-              new Request.AskSchedules(
-                  in.getAskSchedules().getId(),
-                  Math.max(
-                      in.getAskSchedules().getFormat(),
-                      in.getAskSchedules().getKnowsExtendedCron() ? Format.NINTH : Format.EIGHTH));
+          case ASK_SCHEDULES -> new Request.AskSchedules(in.getAskSchedules().getId());
           case AWAIT_UPDATE ->
               new Request.AwaitUpdate(
                   in.getAwaitUpdate().getWorkflowId(), in.getAwaitUpdate().getRequestId());
@@ -466,8 +450,7 @@ public final class ClientCodec {
               new Request.Query(
                   in.getQuery().getWorkflowId(),
                   in.getQuery().getName(),
-                  in.getQuery().getArgumentJson().toByteArray(),
-                  in.getQuery().getOpensRefusals());
+                  in.getQuery().getArgumentJson().toByteArray());
           case AWAIT_END ->
               new Request.AwaitEnd(in.getAwaitEnd().getWorkflowId(), in.getAwaitEnd().getRun());
           case DESCRIBE ->
@@ -542,11 +525,17 @@ public final class ClientCodec {
               throw new InvalidProtocolBufferException(
                   "the request needs a newer release: upgrade this node, or use another one");
         };
+    if (!in.getKnowsReferences()) {
+      // The sender would take a reference to the payload store for the value.
+      throw senderTooOld();
+    }
     return new Call(
-        in.getStrict() ? new Request.Strict(request) : request,
-        in.getForwarded(),
-        in.getRelayed(),
-        in.getKnowsReferences());
+        in.getStrict() ? new Request.Strict(request) : request, in.getForwarded(), in.getRelayed());
+  }
+
+  static InvalidProtocolBufferException senderTooOld() {
+    return new InvalidProtocolBufferException(
+        "its sender is older than release 0.10.0: upgrade the sender");
   }
 
   /** Encodes a response. */

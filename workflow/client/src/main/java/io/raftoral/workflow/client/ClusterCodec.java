@@ -124,18 +124,18 @@ final class ClusterCodec {
         .setRequestId(create.requestId())
         .setReplace(create.replace())
         .setSeen(create.seen())
-        .setKnowsStartAndEnd(!create.isFromOldClient())
+        .setKnowsStartAndEnd(true)
         .build();
   }
 
   static Request.CreateSchedule decode(WorkflowProto.CreateSchedule in)
       throws InvalidProtocolBufferException {
-    return new Request.CreateSchedule(
-        schedule(in.getSchedule()),
-        in.getRequestId(),
-        in.getReplace(),
-        in.getSeen(),
-        !in.getKnowsStartAndEnd());
+    Schedule schedule = schedule(in.getSchedule());
+    if (!in.getKnowsStartAndEnd()) {
+      // The sender would drop the start and end of a schedule that it has read.
+      throw ClientCodec.senderTooOld();
+    }
+    return new Request.CreateSchedule(schedule, in.getRequestId(), in.getReplace(), in.getSeen());
   }
 
   static ClientProto.ChangeSchedule encode(ChangeSchedule change) {

@@ -7,7 +7,6 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.SearchConditions;
 import java.time.Instant;
 import java.util.List;
 
@@ -16,9 +15,6 @@ final class FailingGroupCodec {
   private FailingGroupCodec() {}
 
   static List<FailingStepGroup> decode(Answer.FailingSteps response) {
-    if (!response.page().getRecorded()) {
-      throw SearchConditions.failingStepsUnavailable();
-    }
     return response.page().getGroupsList().stream().map(FailingGroupCodec::decode).toList();
   }
 

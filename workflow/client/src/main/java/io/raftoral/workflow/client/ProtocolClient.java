@@ -6,7 +6,6 @@ import io.raftoral.workflow.ChangePage;
 import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientProvider;
-import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
@@ -23,7 +22,6 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.RunDescription;
@@ -65,7 +63,6 @@ import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.PauseQueues;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
-import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.worker.WorkerBuilder;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -728,22 +725,16 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   /** Returns a run, or null if it does not exist. Bypasses the interceptors. */
   private @Nullable RunSummary find(String id, long number) {
-    RunSummary found;
     try {
-      found =
-          expected(Answer.Described.class, send(new Request.Describe(id, number)))
-              .description()
-              .summary();
+      return expected(Answer.Described.class, send(new Request.Describe(id, number)))
+          .description()
+          .summary();
     } catch (RefusedException refused) {
       if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
         return null;
       }
       throw refused;
     }
-    if (number != Request.Describe.NEWEST && found.run() != number) {
-      throw nodeTooOld("describes only the newest run of an id");
-    }
-    return found;
   }
 
   @Override
@@ -865,11 +856,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public RunDescription describe(String id, long run) {
-    RunDescription found = ask(new Request.Describe(id, run), Answer.Described.class).description();
-    if (found.summary().run() != run) {
-      throw nodeTooOld("describes only the newest run of an id");
-    }
-    return found;
+    return described(id, run).description();
   }
 
   @Override
@@ -881,11 +868,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   /** Returns a run's description together with its warnings, in one request. */
   public Answer.Described described(String id, long run) {
-    Answer.Described found = ask(new Request.Describe(id, run), Answer.Described.class);
-    if (run != Request.Describe.NEWEST && found.description().summary().run() != run) {
-      throw nodeTooOld("describes only the newest run of an id");
-    }
-    return found;
+    return ask(new Request.Describe(id, run), Answer.Described.class);
   }
 
   @Override
@@ -906,9 +889,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public RunMatches search(RunSearch search) {
-    Answer.Matches matches = ask(new Request.Search(search), Answer.Matches.class);
-    SearchConditions.check(search, matches.knows());
-    return matches.page();
+    return ask(new Request.Search(search), Answer.Matches.class).page();
   }
 
   @Override
@@ -959,20 +940,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   }
 
   private RunPage page(RunFilter filter) {
-    Answer.Listed listed = ask(new Request.ListRuns(filter), Answer.Listed.class);
-    SearchConditions.check(filter, listed.knows());
-    return listed.page();
-  }
-
-  /** Whether a node refused a request because its release does not know that kind of request. */
-  public static boolean isUnsupported(RaftoralException failure) {
-    return RefusalDetail.of(failure) == RefusalDetail.UNSUPPORTED;
-  }
-
-  private static RefusedException nodeTooOld(String limitation) {
-    return new RefusedException(
-        RefusedException.Code.UNAVAILABLE,
-        "the responding node runs an older release, which " + limitation + ": upgrade it");
+    return ask(new Request.ListRuns(filter), Answer.Listed.class).page();
   }
 
   @Override
@@ -1060,18 +1028,10 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public List<PausedType> pausedTypes() {
-    try {
-      return ask(new Request.AskQueues(PauseQueues.ALL), Answer.Queues.class).queues().stream()
-          .map(PauseQueueView::of)
-          .sorted(Comparator.comparing(PausedType::type))
-          .toList();
-    } catch (RefusedException refused) {
-      if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
-        throw refused;
-      }
-      // While a member runs an older release, no type can be paused.
-      return List.of();
-    }
+    return ask(new Request.AskQueues(PauseQueues.ALL), Answer.Queues.class).queues().stream()
+        .map(PauseQueueView::of)
+        .sorted(Comparator.comparing(PausedType::type))
+        .toList();
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.raftoral.workflow.client;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.workflow.ClusterRecovery;
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeRecovery.Kind;
@@ -121,15 +120,7 @@ public record ProtocolRecovery(Function<Request, Answer> sender) implements Clus
   }
 
   private Answer.RecoveryPage read(String afterId) {
-    try {
-      return ProtocolClient.expected(
-          Answer.RecoveryPage.class, sender.apply(new Request.AskRecovery(afterId)));
-    } catch (RefusedException refused) {
-      if (!ProtocolClient.isUnsupported(refused)) {
-        throw refused;
-      }
-      // A cluster with a member older than 0.6.0 has no hold.
-      return new Answer.RecoveryPage(RecoveryState.getDefaultInstance(), List.of());
-    }
+    return ProtocolClient.expected(
+        Answer.RecoveryPage.class, sender.apply(new Request.AskRecovery(afterId)));
   }
 }

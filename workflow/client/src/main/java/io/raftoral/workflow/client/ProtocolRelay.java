@@ -53,9 +53,6 @@ public class ProtocolRelay implements ValueRelay {
     } catch (InvalidProtocolBufferException malformed) {
       throw new PayloadException("the node's upload policy cannot be read", malformed);
     } catch (RaftoralException failed) {
-      if (ProtocolClient.isUnsupported(failed)) {
-        return UploadPolicy.unknown(workflowId);
-      }
       throw LargeValues.uploadNotRelayed(failed);
     }
   }

@@ -9,7 +9,6 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.ScheduledRun;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.CronExpression;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -120,33 +119,9 @@ public final class ProtocolSchedules implements Schedules {
             .withRunTimeoutMs(
                 TimeUnit.MILLISECONDS.convert(
                     Objects.requireNonNullElse(options.runTimeout(), Duration.ZERO)));
-    try {
-      sendCommand(
-          new Request.CreateSchedule(
-              schedule, ProtocolClient.requestId(), replace, expectedRevision));
-    } catch (RefusedException refused) {
-      if (!isNewerCronSyntax(timing, refused)) {
-        throw refused;
-      }
-      throw new RefusedException(
-          refused.code(),
-          "schedule \""
-              + id
-              + "\" with the timing "
-              + timing
-              + " needs every member of the cluster to run release 0.10.0 or later; until then, use short names such as FRI, and a single value instead of a step of 60 or 24");
-    }
-  }
-
-  /** Whether a node has called an expression invalid only because it runs an older release. */
-  private static boolean isNewerCronSyntax(ScheduleTiming timing, RefusedException refused) {
-    try {
-      return timing instanceof ScheduleTiming.Cron cron
-          && String.valueOf(refused.getMessage()).contains("is not a valid cron expression")
-          && CronExpression.parse(cron.expression()).hasFullNameOrStep();
-    } catch (IllegalArgumentException malformed) {
-      return false;
-    }
+    sendCommand(
+        new Request.CreateSchedule(
+            schedule, ProtocolClient.requestId(), replace, expectedRevision));
   }
 
   @Override

@@ -18,7 +18,6 @@ import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.base.HistoryFacts;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.wire.WireCodec;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,11 +32,11 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes and decodes the run filters and descriptions of the client protocol. The {@code knows}
- * field of a response says which {@link SearchConditions} the responding node supports.
- */
+/** Encodes and decodes the run filters and descriptions of the client protocol. */
 final class RunCodec {
+  /** The level of search conditions that this release supports, which each response states. */
+  private static final int CONDITION_LEVEL = 5;
+
   private RunCodec() {}
 
   static ClientProto.ListRuns filter(RunFilter filter) {
@@ -189,7 +188,7 @@ final class RunCodec {
     RunMatches page = matches.page();
     ClientProto.Matches.Builder out =
         ClientProto.Matches.newBuilder()
-            .setKnows(matches.knows())
+            .setKnows(CONDITION_LEVEL)
             .setNextPageToken(page.nextPageToken())
             .setTotal(page.total())
             .setExamined(page.examined())
@@ -229,7 +228,7 @@ final class RunCodec {
     return out.build();
   }
 
-  static Answer.Matches decode(ClientProto.Matches in) {
+  static Answer decode(ClientProto.Matches in) {
     RunMatches page =
         new RunMatches(
             in.getMatchesList().stream().map(RunCodec::decode).toList(),
@@ -250,7 +249,16 @@ final class RunCodec {
                             group.getFailed(),
                             group.getTookMs()))
                 .toList());
-    return new Answer.Matches(page, Math.max(in.getKnows(), SearchConditions.SECOND));
+    return ifConditionsKnown(in.getKnows(), new Answer.Matches(page));
+  }
+
+  /** A node ignores unknown conditions, so a batch would act on runs that do not match. */
+  private static Answer ifConditionsKnown(int nodeLevel, Answer found) {
+    return nodeLevel >= CONDITION_LEVEL
+        ? found
+        : new Answer.Refused(
+            Answer.Refusal.UNAVAILABLE,
+            "the responding cluster has a node older than release 0.10.0: upgrade its nodes");
   }
 
   private static RunMatches.Match decode(ClientProto.Match in) {
@@ -410,20 +418,19 @@ final class RunCodec {
     ClientProto.RunPage.Builder out =
         ClientProto.RunPage.newBuilder()
             .setNextPageToken(listed.page().nextPageToken())
-            .setKnowsAll(listed.knows() >= SearchConditions.SECOND)
-            .setKnows(listed.knows());
+            .setKnowsAll(true)
+            .setKnows(CONDITION_LEVEL);
     listed.page().runs().forEach(run -> out.addRuns(encode(run)));
     return out.build();
   }
 
-  static Answer.Listed decode(ClientProto.RunPage in) {
+  static Answer decode(ClientProto.RunPage in) {
     List<RunSummary> runs = new ArrayList<>(in.getRunsCount());
     for (ClientProto.RunSummary run : in.getRunsList()) {
       runs.add(decode(run));
     }
-    int minConditionLevel = in.getKnowsAll() ? SearchConditions.SECOND : SearchConditions.FIRST;
-    return new Answer.Listed(
-        new RunPage(runs, in.getNextPageToken()), Math.max(in.getKnows(), minConditionLevel));
+    return ifConditionsKnown(
+        in.getKnows(), new Answer.Listed(new RunPage(runs, in.getNextPageToken())));
   }
 
   static ClientProto.RunStatus status(RunStatus status) {

@@ -6,7 +6,6 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.RunDescription;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
@@ -90,11 +89,5 @@ public final class RunTargets {
       var ignored = ClientProvider.retryPoint(client, run, step, warnings::add);
     }
     return warnings.toString();
-  }
-
-  /** Whether the cluster's format lets a request name its run. */
-  public static boolean areSupported(RaftoralClient client) {
-    return client.clusterStatus(false).nodes().stream()
-        .anyMatch(node -> FormatFeature.RUN_TARGETS.isIn(node.format()));
   }
 }

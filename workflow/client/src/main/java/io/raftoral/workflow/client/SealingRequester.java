@@ -246,9 +246,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
           new Answer.Listed(
               new RunPage(
                   listed.page().runs().stream().map(run -> shown(envelopes, run)).toList(),
-                  listed.page().nextPageToken()),
-              listed.knows());
-      case Answer.Matches matches -> new Answer.Matches(shown(matches.page()), matches.knows());
+                  listed.page().nextPageToken()));
+      case Answer.Matches matches -> new Answer.Matches(shown(matches.page()));
       case Answer.FailingSteps steps -> {
         var page = steps.page().toBuilder();
         page.getGroupsBuilderList()

@@ -21,7 +21,7 @@ final class WaitMultiplexer {
 
   /**
    * The limit on waits that fall back from the session to a request of their own. That is needed
-   * for large results and for nodes of release 0.4.0, which have no sessions.
+   * for large results, and after a node has refused the session.
    */
   private static final int MAX_FALLBACK_WAITS = 650;
 
@@ -74,8 +74,7 @@ final class WaitMultiplexer {
   }
 
   private Answer attempt(Request.Wait wait, Deadline deadline) throws InterruptedException {
-    // A watch's first request does not wait. It stays out of the session, which a node without
-    // watches would end, and succeeds only if all members support them.
+    // A watch's first request does not wait, so it needs no session.
     boolean isRead = wait instanceof Request.AwaitChanges watch && !watch.waits();
     Answer sessionResponse =
         !isRead && wait.idChars() <= MAX_ID_CHARS ? awaitInSession(wait, deadline) : null;
@@ -87,7 +86,7 @@ final class WaitMultiplexer {
         ? askAndRelease(wait, deadline, fallbackPermits)
         : new Answer.Refused(
             Answer.Refusal.OVERLOADED,
-            "too many waits of this client need a request of their own; upgrade nodes older than 0.5.0, or wait longer");
+            "too many waits of this client need a request of their own; wait longer");
   }
 
   /** Returns null if the wait needs a request of its own. */

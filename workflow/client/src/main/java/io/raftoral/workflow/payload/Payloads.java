@@ -558,32 +558,6 @@ public final class Payloads {
     }
   }
 
-  /** Whether clients of release 0.1.0 may not be able to read what a run writes for this type. */
-  public static boolean differsForClients(Type type) {
-    return EnumTexts.mayOccurIn(type);
-  }
-
-  /**
-   * Converts a run's JSON to a form that clients of every release can read. Returns the same bytes
-   * unless the type {@linkplain #differsForClients differs}.
-   */
-  public static byte[] forClients(String what, Type type, byte[] json) {
-    if (!differsForClients(type)) {
-      return json;
-    }
-    // A value that another build wrote is passed on unchanged, unless this build understands all of
-    // it.
-    try {
-      Payloads lossless = of(Codec.FORMAT_6);
-      Object value = lossless.decode(what, type, json);
-      return UnknownProperties.of(json, lossless.encode(what, type, value)).isEmpty()
-          ? of(Codec.FORMAT_8_REQUESTS).encode(what, type, value)
-          : json;
-    } catch (PayloadException otherBuild) {
-      return json;
-    }
-  }
-
   /**
    * Tests a JSON round trip with a sample value.
    *
@@ -593,6 +567,14 @@ public final class Payloads {
     // A sample that only format 8 can read must not reject a type that was accepted before.
     boolean isNewRunCodec = has(Capability.EXCEPTION_FALLBACKS) && !has(Capability.FOR_REQUESTS);
     return new SampleCheck(isNewRunCodec ? of(Codec.FORMAT_7) : this, type).problem();
+  }
+
+  /**
+   * Whether a result may be decoded as this class. Replay depends on the answer, so the codec that
+   * decides it is fixed.
+   */
+  public static boolean keepsResultClass(Class<?> type) {
+    return of(8).roundTrip(type).isEmpty();
   }
 
   /** Converts UTF-8 JSON to a string. */

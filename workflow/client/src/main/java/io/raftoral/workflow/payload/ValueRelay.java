@@ -14,7 +14,7 @@ public interface ValueRelay {
    *
    * @param tag see {@link LargeValues#tag}
    * @param encrypted whether the nodes must encrypt what the caller does not
-   * @param maxValueBytes 0 if the cluster has no payload store, or is too old to relay values
+   * @param maxValueBytes 0 if the cluster has no payload store
    * @param relay whether the caller's store may be the wrong one, because the node's is
    */
   record UploadPolicy(String tag, boolean encrypted, int maxValueBytes, boolean relay) {

@@ -3,7 +3,6 @@ package io.raftoral.workflow.weave;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -30,9 +29,7 @@ public final class ResultTypes {
               Stream.of(String.class, Integer.class, ArrayList.class, LinkedHashMap.class)
                   .anyMatch(type::isAssignableFrom);
           Class<?> boxed = MethodType.methodType(type).wrap().returnType();
-          return isUntyped
-                  || !keepsSubclasses(boxed)
-                  || !Payloads.of(Format.EIGHTH).roundTrip(boxed).isEmpty()
+          return isUntyped || !keepsSubclasses(boxed) || !Payloads.keepsResultClass(boxed)
               ? Object.class
               : boxed;
         }

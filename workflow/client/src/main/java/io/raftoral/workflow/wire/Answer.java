@@ -247,29 +247,11 @@ public sealed interface Answer {
     }
   }
 
-  /**
-   * Answers {@link Request.ListRuns}.
-   *
-   * @param knows the node's {@link SearchConditions} level
-   */
-  record Listed(RunPage page, int knows) implements Answer {
-    /** Creates a response at this release's level. */
-    public Listed(RunPage page) {
-      this(page, SearchConditions.NEWEST);
-    }
-  }
+  /** Answers {@link Request.ListRuns}. */
+  record Listed(RunPage page) implements Answer {}
 
-  /**
-   * Answers {@link Request.Search}.
-   *
-   * @param knows the node's {@link SearchConditions} level
-   */
-  record Matches(RunMatches page, int knows) implements Answer {
-    /** Creates a response at this release's level. */
-    public Matches(RunMatches page) {
-      this(page, SearchConditions.NEWEST);
-    }
-  }
+  /** Answers {@link Request.Search}. */
+  record Matches(RunMatches page) implements Answer {}
 
   /** Answers {@link Request.AskTypes}. */
   record Types(List<TypeDescription> types) implements Answer {}

@@ -11,39 +11,14 @@ import io.raftoral.workflow.base.RecordedRule;
  * upgrades and rollbacks. An older release stops at the command that raises the format, and rejects
  * any later state, because dropping unknown fields would make it diverge.
  *
- * <p>A new field or kind of command needs a new format and a {@link FormatFeature}. Its proposer
- * first checks {@link FormatFeature#isIn}, or calls the engine's {@code
- * ClusterCapabilities.requireFormat}. A run keeps the format in which it started, because replicas
- * compare its output with the journal byte by byte; {@link RecordedRule} names what depends on that
- * format.
+ * <p>A new field or kind of command needs a new format. Its proposer first calls the engine's
+ * {@code ClusterCapabilities.requireFormat}. A run keeps the format in which it started, because
+ * replicas compare its output with the journal byte by byte; {@link RecordedRule} names what
+ * depends on that format.
  */
 public final class Format {
-  /** Release 0.1.0. */
+  /** The format in which every log starts. Release 0.N.0 introduced format N. */
   public static final int FIRST = 1;
-
-  /** Release 0.2.0: runs record their format. */
-  public static final int SECOND = 2;
-
-  /** Release 0.3.0: workflows may have owners. */
-  public static final int THIRD = 3;
-
-  /** Release 0.4.0. Commands that need this format have version 5. */
-  public static final int FOURTH = 4;
-
-  /** Release 0.5.0. Commands that need this format have version 6. */
-  public static final int FIFTH = 5;
-
-  /** Release 0.6.0. Commands that need this format have version 7. */
-  public static final int SIXTH = 6;
-
-  /** Release 0.7.0. Commands that need this format have version 8. */
-  public static final int SEVENTH = 7;
-
-  /** Release 0.8.0. Commands that need this format have version 9. */
-  public static final int EIGHTH = 8;
-
-  /** Release 0.9.0. Commands that need this format have version 10. */
-  public static final int NINTH = 9;
 
   /** Release 0.10.0. Commands that need this format have version 11. */
   public static final int TENTH = 10;

@@ -13,9 +13,8 @@ import java.util.regex.Pattern;
 /**
  * The failures that workers in other languages report through {@link Tasks}.
  *
- * <p>A retry delay travels as a {@link RetryLaterException} around the failure, which nodes of
- * every release understand. The node removes that wrapper, so that the workflow and the retry
- * policy see the worker's own failure type.
+ * <p>A retry delay travels as a {@link RetryLaterException} around the failure. The node removes
+ * that wrapper, so that the workflow and the retry policy see the worker's own failure type.
  */
 public final class GatewayFailures {
   private static final int MAX_TYPE = 256;
@@ -77,10 +76,9 @@ public final class GatewayFailures {
    * Removes the wrapper that {@link #encode} has added. A {@link RetryLaterException} that a Java
    * handler has thrown has stack frames, and is returned unchanged.
    *
-   * @param format from format 6, the failure keeps the wrapper's type as a supertype, for code that
-   *     was written for release 0.4.0. Nodes of 0.5.0 would interpret it differently
+   * <p>The failure keeps the wrapper's type as a supertype, which workflow code may test.
    */
-  public static Result.Failure unwrap(Result.Failure failure, int format) {
+  public static Result.Failure unwrap(Result.Failure failure) {
     Result.Failure workerFailure = failure.origin().cause();
     if (workerFailure == null
         || !isRetryLater(failure)
@@ -92,13 +90,11 @@ public final class GatewayFailures {
     List<String> supertypes = new ArrayList<>(workerFailure.supertypes());
     String delayMs = failure.origin().fields().getOrDefault(DELAY_FIELD, "0");
     supertypes.add(RETRY_AFTER + delayMs);
+    supertypes.add(failure.type());
     Result.Origin origin = workerFailure.origin();
-    if (FormatFeature.GATEWAY_FAILURE_TYPES.isIn(format)) {
-      supertypes.add(failure.type());
-      // Workflow code sees the supertypes only of a failure that has an origin.
-      if (origin.equals(Result.Origin.UNKNOWN)) {
-        origin = new Result.Origin(List.of(), null, List.of(), failure.origin().fields());
-      }
+    // Workflow code sees the supertypes only of a failure that has an origin.
+    if (origin.equals(Result.Origin.UNKNOWN)) {
+      origin = new Result.Origin(List.of(), null, List.of(), failure.origin().fields());
     }
     return new Result.Failure(workerFailure.type(), workerFailure.message(), supertypes, origin);
   }

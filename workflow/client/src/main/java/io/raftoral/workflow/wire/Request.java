@@ -35,7 +35,7 @@ public sealed interface Request {
    * @param version 0 for the newest one
    * @param inputJson not to be changed
    * @param timeoutMs how long the run may take
-   * @param headers of the run; nodes of release 0.1.0 ignore them
+   * @param headers of the run
    * @param delayMs how long the run waits before its code begins; only in a {@link StartAgain}
    */
   record Start(
@@ -643,17 +643,9 @@ public sealed interface Request {
    *
    * @param replace whether to replace a different schedule with this ID, instead of failing
    * @param seen the expected {@linkplain Schedule#isAs revision}; empty for any
-   * @param isFromOldClient whether the client predates 0.9.0. It cannot see a schedule's start and
-   *     end, so its request keeps them
    */
-  record CreateSchedule(
-      Schedule schedule, String requestId, boolean replace, String seen, boolean isFromOldClient)
+  record CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen)
       implements Command {
-    /** Creates a request of this release. */
-    public CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen) {
-      this(schedule, requestId, replace, seen, false);
-    }
-
     /** Creates a request that does not replace an existing schedule. */
     public CreateSchedule(Schedule schedule, String requestId) {
       this(schedule, requestId, false, "");
@@ -707,17 +699,8 @@ public sealed interface Request {
     }
   }
 
-  /**
-   * Reads a schedule, or all schedules if the ID is empty.
-   *
-   * @param clientFormat the format whose cron syntax the client parses; see {@link Schedule#seenIn}
-   */
-  record AskSchedules(String id, int clientFormat) implements Read {
-    /** Creates a request of this release. */
-    public AskSchedules(String id) {
-      this(id, Format.NEWEST);
-    }
-  }
+  /** Reads a schedule, or all schedules if the ID is empty. */
+  record AskSchedules(String id) implements Read {}
 
   /**
    * Creates a queue or updates its limits.
@@ -812,7 +795,7 @@ public sealed interface Request {
 
   /** Reads a page of the messages that the newest run of a workflow has not received. */
   record AskInbox(String workflowId, long afterSequence) implements Read {
-    /** As {@code afterSequence}, asks how much a restart would copy. Older nodes report zero. */
+    /** As {@code afterSequence}, asks how much a restart would copy. */
     public static final long SIZES_ONLY = Long.MAX_VALUE;
   }
 
@@ -941,23 +924,16 @@ public sealed interface Request {
    * Queries a run's state.
    *
    * @param argumentJson must not be modified
-   * @param opensRefusals false if a client or node before release 0.8.0 has sent or forwarded it
    */
-  record Query(String workflowId, String name, byte[] argumentJson, boolean opensRefusals)
-      implements Read {
+  record Query(String workflowId, String name, byte[] argumentJson) implements Read {
     /** Not a valid query name. */
     private static final String SETTLE = "\0settle";
 
     private static final String BARRIER = "\0barrier";
 
-    /** Creates a query from this release. */
-    public Query(String workflowId, String name, byte[] argumentJson) {
-      this(workflowId, name, argumentJson, true);
-    }
-
     /**
      * Creates the request with which a node asks a run's owner for the position that a query may
-     * see. It has the form of a query so that nodes of release 0.4.0 refuse it with a response.
+     * see.
      */
     public static Query settle(String workflowId) {
       return new Query(workflowId, SETTLE, new byte[0]);

@@ -6,7 +6,6 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
-import io.raftoral.workflow.base.CronExpression;
 import io.raftoral.workflow.payload.Envelopes;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -158,18 +157,6 @@ public record Schedule(
         inputWrites,
         runTimeoutMs,
         newValue);
-  }
-
-  /** Returns the first format whose release can parse this valid schedule's timing. */
-  public int timingFormat() {
-    if (!(timing instanceof ScheduleTiming.Cron cron)) {
-      return Format.FIRST;
-    }
-    CronExpression parsed = CronExpression.parse(cron.expression());
-    if (parsed.hasFullNameOrStep()) {
-      return FormatFeature.FULL_CRON_NAMES_AND_STEPS.since();
-    }
-    return parsed.isExtended() ? FormatFeature.EXTENDED_TIMINGS.since() : Format.FIRST;
   }
 
   /** Returns a copy with the last {@link #MAX_INPUT_WRITES} of the given writes. */
@@ -485,17 +472,6 @@ public record Schedule(
   /** Returns a copy with its revision, for responses. */
   public Schedule seen() {
     return withRevision(settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns());
-  }
-
-  /**
-   * Returns a response for a client of some format. A client parses the cron expression to list the
-   * times after the next one, so its console could not list any schedule if it received the next
-   * due time of an expression with newer syntax.
-   */
-  public Schedule seenIn(int clientFormat) {
-    return clientFormat < Format.NEWEST && clientFormat < timingFormat()
-        ? with(progress.due(NEVER)).withRevision(seen().revision)
-        : seen();
   }
 
   private Schedule withRevision(String newValue) {

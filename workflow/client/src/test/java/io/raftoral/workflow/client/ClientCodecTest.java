@@ -35,14 +35,12 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.ScheduleWindow;
-import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -219,7 +217,7 @@ class ClientCodecTest {
             SCHEDULE.withWindow(new ScheduleWindow(Instant.EPOCH, Instant.ofEpochMilli(7))), "r"),
         new Request.CreateSchedule(SCHEDULE, "r", true, "", true),
         new Request.AskSchedules(""),
-        new Request.AskSchedules("s", Format.EIGHTH),
+        new Request.AskSchedules("s"),
         new Request.PutQueue(
             "q",
             QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1),
@@ -397,7 +395,7 @@ class ClientCodecTest {
         new Answer.Described(full),
         new Answer.Described(bare),
         new Answer.Listed(new RunPage(List.of(RUNNING, ENDED), "next")),
-        new Answer.Listed(new RunPage(List.of(), ""), SearchConditions.FIRST),
+        new Answer.Listed(new RunPage(List.of(), "")),
         new Answer.History(
             new HistoryPage(
                 List.of(
@@ -514,6 +512,31 @@ class ClientCodecTest {
             .toByteArray();
     assertThat(ClientCodec.decodeReply(bytes).answer())
         .isEqualTo(new Answer.Refused(Refusal.OUTCOME_UNKNOWN, "?"));
+  }
+
+  @Test
+  void aRequestWhoseSenderWouldLoseDataIsRejected() throws Exception {
+    Request create =
+        requests().filter(Request.CreateSchedule.class::isInstance).findFirst().orElseThrow();
+    var sent =
+        ClientProto.Request.parseFrom(ClientCodec.encode(new ClientCodec.Call(create, false)));
+    var withoutWindow = sent.toBuilder();
+    withoutWindow.getCreateScheduleBuilder().clearKnowsStartAndEnd();
+
+    for (var old : List.of(sent.toBuilder().clearKnowsReferences(), withoutWindow)) {
+      assertThatThrownBy(() -> ClientCodec.decodeCall(old.build().toByteArray()))
+          .hasMessageContaining("older than release 0.10.0");
+    }
+  }
+
+  @Test
+  void runsFromANodeThatMayIgnoreConditionsAreRefused() {
+    var page = RunCodec.encode(new Answer.Listed(new RunPage(List.of(RUNNING), "")));
+
+    assertThat(page.getKnows()).isEqualTo(5);
+    assertThat(RunCodec.decode(page.toBuilder().setKnows(4).build()))
+        .isInstanceOfSatisfying(
+            Answer.Refused.class, refused -> assertThat(refused.message()).contains("upgrade"));
   }
 
   @Test

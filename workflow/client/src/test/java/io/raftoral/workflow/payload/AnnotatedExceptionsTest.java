@@ -8,7 +8,6 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
-import io.raftoral.workflow.wire.Format;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -17,8 +16,8 @@ import org.junit.jupiter.api.Test;
 /** Exceptions with Jackson annotations inside values. */
 @SuppressWarnings("serial")
 class AnnotatedExceptionsTest {
-  private static final Payloads EIGHTH = Payloads.of(Format.EIGHTH).rejectingLoss().trusted();
-  private static final Payloads NINTH = Payloads.of(Format.NINTH).rejectingLoss().trusted();
+  private static final Payloads EIGHTH = Payloads.of(8).rejectingLoss().trusted();
+  private static final Payloads NINTH = Payloads.of(9).rejectingLoss().trusted();
 
   record Err(Exception e) {}
 
@@ -84,7 +83,7 @@ class AnnotatedExceptionsTest {
   @Test
   void whatOlderRunsCanStoreKeepsItsJson() {
     Stackless value = new Stackless(declined());
-    assertThat(Payloads.of(Format.NINTH).encode("it", Stackless.class, value))
-        .isEqualTo(Payloads.of(Format.EIGHTH).encode("it", Stackless.class, value));
+    assertThat(Payloads.of(9).encode("it", Stackless.class, value))
+        .isEqualTo(Payloads.of(8).encode("it", Stackless.class, value));
   }
 }

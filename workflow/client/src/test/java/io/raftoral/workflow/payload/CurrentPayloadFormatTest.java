@@ -236,16 +236,11 @@ class CurrentPayloadFormatTest {
   record Stay(String guest, List<Event.Sign> signs) {}
 
   @Test
-  void resultsAreReadByClientsOfTheFirstRelease() {
+  void clientsReadTheEnumNamesThatARunWrites() {
     Stay stay = new Stay("Ann", List.of(Event.Sign.GO));
     byte[] json = runCodec.encode("stay", Stay.class, stay);
     assertThat(Payloads.text(json)).contains("GO");
-    byte[] sent = Payloads.forClients("stay", Stay.class, json);
-    assertThat(Payloads.of(Format.FIRST).decode("stay", Stay.class, sent)).isEqualTo(stay);
-    assertThat(clientCodec.decode("stay", Stay.class, sent)).isEqualTo(stay);
-
-    byte[] price = json("{\"cents\":1,\"gone\":2}");
-    assertThat(Payloads.forClients("price", Price.class, price)).isSameAs(price);
+    assertThat(clientCodec.decode("stay", Stay.class, json)).isEqualTo(stay);
   }
 
   record Price(int cents, long total) {}

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
-import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -23,8 +22,8 @@ import tools.jackson.databind.JsonNode;
 
 /** Untyped numbers keep their digits. */
 class ExactNumbersTest {
-  private static final Payloads SECOND = Payloads.of(Format.NINTH).withNumbersOf(2);
-  private static final Payloads THIRD = Payloads.of(Format.NINTH).withNumbersOf(3);
+  private static final Payloads SECOND = Payloads.of(9).withNumbersOf(2);
+  private static final Payloads THIRD = Payloads.of(9).withNumbersOf(3);
   private static final String LONG = "1.000000000000000011";
 
   sealed interface Event permits Paid {}

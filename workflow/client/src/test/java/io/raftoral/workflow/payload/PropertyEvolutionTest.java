@@ -154,13 +154,6 @@ class PropertyEvolutionTest {
   record Member(Tier tier) {}
 
   @Test
-  void clientsReceiveAResultOfAnotherBuildWhole() {
-    for (String result : List.of("{'points':5,'tier':'GOLD'}", "{'tier':'PLATINUM'}")) {
-      assertThat(Payloads.forClients("v", Member.class, json(result))).isEqualTo(json(result));
-    }
-  }
-
-  @Test
   void randomJsonSurvivesParsingAndWriting() {
     Random random = new Random(1);
     for (int i = 0; i < 500; i++) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.jdi.connect.IllegalConnectorArgumentsException;
 import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import org.junit.jupiter.api.Test;
 
@@ -22,12 +21,12 @@ class ClosedExceptionTest {
         .isInstanceOfSatisfying(
             IllegalConnectorArgumentsException.class,
             rebuilt -> assertThat(rebuilt.argumentNames()).containsExactly("port"));
-    assertThat(rebuilder.forRun(true, true).canRebuild(failed, Format.SIXTH)).isTrue();
+    assertThat(rebuilder.forRun(true, true).canRebuild(failed, 6)).isTrue();
   }
 
   @Test
   void aStoredEdition1RunStillThrowsTheWrapper() {
     assertThat(rebuilder.forRun(true, false).rebuild(failed, true)).isSameAs(failed);
-    assertThat(rebuilder.forRun(false, false).canRebuild(failed, Format.FIFTH)).isFalse();
+    assertThat(rebuilder.forRun(false, false).canRebuild(failed, 5)).isFalse();
   }
 }

@@ -18,7 +18,7 @@ class GatewayFailuresTest {
   @Test
   void aRetryDelayChangesNeitherTheTypeNorTheFields() {
     Result.Failure recorded =
-        GatewayFailures.unwrap(GatewayFailures.encode(BUSY, List.of(), false), Format.NEWEST);
+        GatewayFailures.unwrap(GatewayFailures.encode(BUSY, List.of(), false));
     assertThat(recorded.text()).isEqualTo("Busy: card:4711");
     assertThat(recorded.origin().fields()).isEqualTo(BUSY.fields());
     assertThat(GatewayFailures.retryAfterMs(recorded)).isEqualTo(7_000);
@@ -29,17 +29,14 @@ class GatewayFailuresTest {
     Result.Failure thrown =
         Result.Failure.of(
             new RetryLaterException(Duration.ofSeconds(1), new IllegalStateException()));
-    assertThat(GatewayFailures.unwrap(thrown, Format.NEWEST)).isEqualTo(thrown);
+    assertThat(GatewayFailures.unwrap(thrown)).isEqualTo(thrown);
   }
 
   @Test
   void aSecretMessageDoesNotLeakThroughTheStack() {
     List<String> stack =
         List.of("Busy: card:4711", "cause: wrong PIN", "    at pay (/app/worker.js:3:9)");
-    assertThat(
-            GatewayFailures.unwrap(GatewayFailures.encode(BUSY, stack, true), Format.NEWEST)
-                .origin()
-                .lines())
+    assertThat(GatewayFailures.unwrap(GatewayFailures.encode(BUSY, stack, true)).origin().lines())
         .containsExactly("pay (/app/worker.js:3:9)");
   }
 }

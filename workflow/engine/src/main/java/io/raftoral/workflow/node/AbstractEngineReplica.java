@@ -6,11 +6,9 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.access.RequestKind;
-import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.read.QueryTask;
-import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
@@ -27,13 +25,11 @@ abstract class AbstractEngineReplica implements Replica {
   /** Runs tasks that read the disk. */
   final Executor workers;
 
-  private final boolean needsResultConversion;
   private volatile boolean announced;
 
   AbstractEngineReplica(WorkflowEngine engine, Executor workers) {
     this.engine = engine;
     this.workers = workers;
-    needsResultConversion = engine.views().needsResultConversion();
   }
 
   @Override
@@ -119,15 +115,7 @@ abstract class AbstractEngineReplica implements Replica {
 
   @Override
   public CompletableFuture<Answer> await(Request.Wait wait) {
-    if (!needsResultConversion || !(wait instanceof Request.AwaitEnd await)) {
-      return engine.waits().await(wait);
-    }
-    CompletableFuture<RunEnd> end = engine.waits().awaitEnd(await.workflowId(), await.run());
-    CompletableFuture<Answer> convertedResult =
-        end.thenApplyAsync(found -> engine.views().toClientEncoding(found).answer(), workers);
-    // An abandoned wait is removed from the engine.
-    Futures.whenEnded(convertedResult, () -> end.cancel(false));
-    return convertedResult;
+    return engine.waits().await(wait);
   }
 
   @Override

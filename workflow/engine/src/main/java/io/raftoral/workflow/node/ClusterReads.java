@@ -94,12 +94,7 @@ final class ClusterReads {
     Futures.whenDone(
         members.request(targetNode, request, pending.deadline().leftMs() / 2),
         response ->
-            pending
-                .answer()
-                .complete(
-                    response instanceof Answer.Refused || isFromOlderRelease(response, local)
-                        ? local
-                        : response),
+            pending.answer().complete(response instanceof Answer.Refused ? local : response),
         failure -> pending.answer().complete(local));
     return null;
   }
@@ -180,21 +175,6 @@ final class ClusterReads {
         || request instanceof Request.Search search && search.search().filter().stuckFor() != null
         || local instanceof Answer.Described described
             && described.description().summary().endedAt() == null;
-  }
-
-  /**
-   * Whether the remote response comes from an older release that does not report activities, or may
-   * have ignored search conditions.
-   */
-  private static boolean isFromOlderRelease(Answer response, Answer local) {
-    if (response instanceof Answer.Matches matches) {
-      return matches.knows() < SearchConditions.FOURTH;
-    }
-    return response instanceof Answer.Described remoteRun
-        && local instanceof Answer.Described localRun
-        && remoteRun.description().summary().endedAt() == null
-        && remoteRun.description().activities().isEmpty()
-        && !localRun.description().activities().isEmpty();
   }
 
   /** Returns every node's replica of a run, ordered by node name; {@code local} is this node's. */

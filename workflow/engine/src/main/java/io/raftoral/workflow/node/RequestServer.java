@@ -14,7 +14,6 @@ import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
@@ -199,7 +198,7 @@ final class RequestServer implements RequestHandler {
                 call.relayed()
                     ? admit(request, false, deadline)
                     : serve(request, call.forwarded(), deadline)),
-        answer -> send(reply, call.knowsReferences() ? answer : withoutReference(answer)),
+        answer -> send(reply, answer),
         failure -> send(reply, RequestThreads.refusal(failure)));
   }
 
@@ -220,28 +219,6 @@ final class RequestServer implements RequestHandler {
           failure -> {});
     }
     return answer;
-  }
-
-  /**
-   * Replaces a result that refers to the payload store with a refusal. An older client would hand
-   * the reference to its caller as if it were the JSON value.
-   */
-  private static Answer withoutReference(Answer answer) {
-    ValueReference reference =
-        switch (answer) {
-          case Answer.Completed completed -> ValueReference.of(completed.resultJson());
-          case Answer.Answered answered -> ValueReference.of(answered.json());
-          default -> null;
-        };
-    return reference == null
-        ? answer
-        : new Answer.Refused(
-            Refusal.LIMIT_EXCEEDED,
-            "the request succeeded, but its result of "
-                + reference.jsonBytes()
-                + " bytes is object "
-                + reference.name()
-                + " in the payload store: read it with a client of release 0.5.0 or later");
   }
 
   private void recordMetrics(Request request, Answer answer, long nanos) {

@@ -15,7 +15,6 @@ import io.raftoral.workflow.annotation.Update;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +58,7 @@ class BlockedTurnTest {
 
   @Test
   void aMarkerAfterTheBugTakesTheOldPathInAStoredFormat7Run() {
-    assertPathAfterTheBug(OldRules.EDITION_2.inFormat(Format.SEVENTH), false, "old");
+    assertPathAfterTheBug(OldRules.EDITION_2.inFormat(7), false, "old");
   }
 
   private void assertPathAfterTheBug(OldRules rules, boolean inHandler, String path) {

@@ -16,7 +16,6 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
-import io.raftoral.workflow.wire.Format;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -116,7 +115,7 @@ class CodePositionTest {
   })
   void aMarkerAlsoHasOneAnswerInAStoredFormat7Run(
       Rules older, CodePosition first, CodePosition second) {
-    rules = older.stored().inFormat(Format.SEVENTH);
+    rules = older.stored().inFormat(7);
     aChargeThatOneMarkerMovesHappensOnce(new Layout(0, List.of(second), List.of(first), 0, 0));
   }
 
@@ -234,7 +233,7 @@ class CodePositionTest {
 
   @Test
   void aStoredFormat7RunKeepsBothBookingsAndReportsThat() {
-    rules = OldRules.EDITION_2.inFormat(Format.SEVENTH);
+    rules = OldRules.EDITION_2.inFormat(7);
     Layout layout = Layout.of(0);
 
     var _ = run(layout, context -> raceBookings(layout, context, Effect::withFinishOnCancel));

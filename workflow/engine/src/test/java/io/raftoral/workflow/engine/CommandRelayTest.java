@@ -2,8 +2,6 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.raft.ProposalResult.Reason;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.raft.driver.StateMachine.Committed;
@@ -97,14 +95,11 @@ class CommandRelayTest {
   }
 
   @Test
-  void thePlaceholderForALateCommandIsReadableByTheFirstRelease()
-      throws InvalidProtocolBufferException {
+  void aLateCommandIsReplacedByAPlaceholder() {
     Owner node2 = new Owner(2);
     byte[] command = {1, 2, 3};
     node2.propose(command);
     advance(1_000);
     assertThat(node2.relayed.getLast()).isNotEqualTo(command);
-    // Members of older releases apply the placeholder too, and stop on an unknown command version.
-    assertThat(WorkflowProto.Command.parseFrom(node2.relayed.getLast()).getVersion()).isEqualTo(1);
   }
 }

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
 import java.math.BigDecimal;
 import java.util.HashMap;
 import java.util.List;
@@ -20,8 +19,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Decimals keep their values as map keys and in JSON trees. */
 class DecimalValuesTest {
-  private static final Payloads CODEC = Payloads.of(Format.EIGHTH).rejectingLoss();
-  private static final Payloads OLDER = Payloads.of(Format.SEVENTH).rejectingLoss();
+  private static final Payloads CODEC = Payloads.of(8).rejectingLoss();
+  private static final Payloads OLDER = Payloads.of(7).rejectingLoss();
 
   record Taxes(Map<BigDecimal, Integer> centsByRate) {}
 
@@ -92,8 +91,8 @@ class DecimalValuesTest {
             taxes,
             taxes);
 
-    assertThat(Payloads.text(Payloads.of(Format.EIGHTH).encode("it", Optionals.class, value)))
-        .isEqualTo(Payloads.text(Payloads.of(Format.SEVENTH).encode("it", Optionals.class, value)));
+    assertThat(Payloads.text(Payloads.of(8).encode("it", Optionals.class, value)))
+        .isEqualTo(Payloads.text(Payloads.of(7).encode("it", Optionals.class, value)));
   }
 
   record Unaffected(
@@ -116,12 +115,8 @@ class DecimalValuesTest {
             Map.of(BigDecimal.TEN, 1, BigDecimal.TWO, 2),
             Map.of(BigDecimal.ONE, new Taxes(Map.of())));
 
-    assertThat(
-            Payloads.text(
-                Payloads.of(Format.EIGHTH).encodeStable("a value", Unaffected.class, value)))
-        .isEqualTo(
-            Payloads.text(
-                Payloads.of(Format.SEVENTH).encodeStable("a value", Unaffected.class, value)));
+    assertThat(Payloads.text(Payloads.of(8).encodeStable("a value", Unaffected.class, value)))
+        .isEqualTo(Payloads.text(Payloads.of(7).encodeStable("a value", Unaffected.class, value)));
   }
 
   private static <T> T copy(Payloads writer, Class<T> type, T value) {

@@ -22,7 +22,6 @@ import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -57,7 +56,7 @@ class DeploymentCoincidencesTest {
   /** Its journal does not mark the end of a handler, so only the next entry shows that. */
   @Test
   void aStepAddedToAHandlerIsNotExecutedForPastSignalsOfAStoredFormat5Run() {
-    assertAddedStepBlocks(OldRules.EDITION_1.inFormat(Format.FIFTH), 2);
+    assertAddedStepBlocks(OldRules.EDITION_1.inFormat(5), 2);
   }
 
   private void assertAddedStepBlocks(OldRules rules, int signals) {
@@ -168,7 +167,7 @@ class DeploymentCoincidencesTest {
   @ParameterizedTest
   @ValueSource(classes = {WithNewHandler.class, WithFirstStep.class, Document.class})
   void aStartMessageOfAStoredEdition1RunStaysWhereItWasHandled(Class<?> changed) {
-    for (int format : List.of(Format.FIFTH, Format.SIXTH)) {
+    for (int format : List.of(5, 6)) {
       RacingCluster cluster = startWithEdit(OldRules.EDITION_1.inFormat(format));
       cluster.deployed.deploy(DeployedCluster.build(changed));
       cluster.assertResult("final final 1 none");

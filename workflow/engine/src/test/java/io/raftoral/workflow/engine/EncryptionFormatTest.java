@@ -8,7 +8,6 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
@@ -20,7 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a cluster with a codec encrypts. */
 class EncryptionFormatTest {
@@ -109,23 +108,17 @@ class EncryptionFormatTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "false,true,no such item",
-    "false,false,encrypted(k1:",
-    "true,true,encrypted(k1:",
-    "true,false,encrypted(k1:"
-  })
-  void onlyAnOlderClientThatEncryptsGetsAQueryFailureInPlaintext(
-      boolean opensRefusals, boolean encrypts, String expected) throws Exception {
+  @ValueSource(booleans = {true, false})
+  void aQueryFailureIsEncryptedEvenIfTheArgumentIs(boolean encrypts) {
     TestCluster cluster = withAFailingQuery(ENVELOPES);
     byte[] argument = (encrypts ? ENVELOPES : Envelopes.NONE).seal(DeployedCluster.json("null"));
-    var forwarded =
-        new ClientCodec.Call(new Request.Query("a", "fail", argument, opensRefusals), true, false);
-    var received = (Request.Query) ClientCodec.decodeCall(ClientCodec.encode(forwarded)).request();
+    var received = new Request.Query("a", "fail", argument);
 
     try (QueryTask query = cluster.engine(1).views().beginQuery(received)) {
       assertThat(query.advance()).isEqualTo(QueryTask.Step.READY);
-      assertThatThrownBy(query::execute).hasMessageContaining(expected);
+      assertThatThrownBy(query::execute)
+          .hasMessageContaining("encrypted(k1:")
+          .hasMessageNotContaining("no such item");
     }
   }
 

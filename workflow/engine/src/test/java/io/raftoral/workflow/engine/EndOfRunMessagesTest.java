@@ -12,7 +12,6 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -109,8 +108,7 @@ class EndOfRunMessagesTest {
   @Test
   void aStoredFormat5RunMissesASignalThatOvertakesTheIdleTimeout() {
     RacingCluster cluster =
-        RacingCluster.running(
-            type(this::idleLoop).withOldRules(OldRules.EDITION_1.inFormat(Format.FIFTH)));
+        RacingCluster.running(type(this::idleLoop).withOldRules(OldRules.EDITION_1.inFormat(5)));
     cluster.proposeSignal("add", "a");
     cluster.runAhead(1_000);
     cluster.assertResult("done");

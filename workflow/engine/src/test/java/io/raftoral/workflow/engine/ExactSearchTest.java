@@ -11,7 +11,6 @@ import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.SearchConditions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -118,16 +117,6 @@ class ExactSearchTest {
         .isEqualTo(1_001);
   }
 
-  @Test
-  void aFailureSearchWithNumbersRejectsTheResponseOfAnOlderNode() {
-    SearchConditions.check(RunSearch.ALL.withFailure("HTTP #"), SearchConditions.THIRD);
-    assertThatThrownBy(
-            () ->
-                SearchConditions.check(
-                    RunSearch.ALL.withFailure("HTTP 402"), SearchConditions.THIRD))
-        .hasMessageContaining("ignores numbers");
-  }
-
   private List<String> ids(RunSearch search) {
     return search(search).matches().stream().map(match -> match.run().workflowId()).toList();
   }
@@ -195,15 +184,12 @@ class ExactSearchTest {
   }
 
   @Test
-  void aPageOfDueRunsIsRejectedIfItsTokenIsInvalidOrTheNodeWouldIgnoreIt() {
+  void aPageOfDueRunsIsRejectedIfItsTokenIsInvalid() {
     startFailingOrders(0, 3, _ -> "later");
     for (String invalid : List.of("1.2", "due.1", "due.x.1", "due.1.2.3")) {
       assertThatThrownBy(() -> search(pageOfDueRuns(invalid)))
           .hasMessageContaining("is not a page token");
     }
-    RunSearch second = pageOfDueRuns(search(pageOfDueRuns("")).nextPageToken());
-    assertThatThrownBy(() -> SearchConditions.check(second, SearchConditions.THIRD))
-        .hasMessageContaining("older release");
   }
 
   private static RunSearch pageOfDueRuns(String token) {

@@ -18,7 +18,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -300,7 +299,7 @@ class FailedStepRetryTest {
   @Test
   void theFailedStepOfAStoredFormat6RunKeepsItsKey() {
     var type = type(this::checkout);
-    cluster.run(type.withOldRules(OldRules.EDITION_2.inFormat(Format.SIXTH)));
+    cluster.run(type.withOldRules(OldRules.EDITION_2.inFormat(6)));
     cluster.upgrade(type);
     assertRetryBooks("reserve", "charge", "ship");
   }

@@ -8,7 +8,6 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.DayOfWeek;
 import java.util.Arrays;
@@ -169,7 +168,7 @@ class ReorderedEnumsTest {
   void aStoredFormat7RunReadsTheDeclaredOrder() throws Exception {
     WorkflowType<?, ?>[] older =
         Arrays.stream(build("ABCDE"))
-            .map(type -> type.withOldRules(OldRules.EDITION_2.inFormat(Format.SEVENTH)))
+            .map(type -> type.withOldRules(OldRules.EDITION_2.inFormat(7)))
             .toArray(WorkflowType<?, ?>[]::new);
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, older);
     cluster.start("signal", INPUT);

@@ -12,7 +12,6 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -89,7 +88,7 @@ class ReplicatedCollectionsTest {
   void aStoredFormat6JournalKeepsACheckpointPerElement(boolean restarted) {
     var type = RacingCluster.type(ReplicatedCollectionsTest::changeInBulk);
     RacingCluster cluster =
-        RacingCluster.running(type.withOldRules(OldRules.EDITION_2.inFormat(Format.SIXTH)));
+        RacingCluster.running(type.withOldRules(OldRules.EDITION_2.inFormat(6)));
     cluster.deployed.deploy(type);
     if (restarted) {
       cluster.deployed.execute(new Request.Restart("w", 5, 0, "restart"));

@@ -6,7 +6,6 @@ import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +60,7 @@ class RestartedInputTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void aStoredFormat7RestartIsNotMistakenForTheWriterOfTheInput(int laterRestarts) {
-    OldRules rules = OldRules.EDITION_2.inFormat(Format.SEVENTH);
+    OldRules rules = OldRules.EDITION_2.inFormat(7);
     var cluster =
         new DeployedCluster(
             OwnersMode.LEADER, DeployedCluster.build(Transfer.class).withOldRules(rules));

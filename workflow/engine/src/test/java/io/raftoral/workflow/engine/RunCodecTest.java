@@ -33,7 +33,7 @@ class RunCodecTest {
 
   record Card(long cents) implements Payment {}
 
-  private static final OldRules FORMAT_7 = OldRules.EDITION_2.inFormat(Format.SEVENTH);
+  private static final OldRules FORMAT_7 = OldRules.EDITION_2.inFormat(7);
 
   private static final WorkflowType<String, String> PAYING =
       RacingCluster.type(

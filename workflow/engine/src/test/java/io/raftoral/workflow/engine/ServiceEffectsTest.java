@@ -206,7 +206,7 @@ class ServiceEffectsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {Format.FIFTH, Format.NEWEST})
+  @ValueSource(ints = {5, Format.NEWEST})
   void aStoredThreadsRunKeepsThePlainCallAndItsScheduler(int format) {
     Account account = new Account(ledger);
     DeployedCluster cluster =

@@ -7,7 +7,6 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,8 +27,8 @@ import org.junit.jupiter.api.Test;
 
 /** Every replica reads and writes a set in the same order. */
 class SetValuesTest {
-  private static final Payloads CODEC = Payloads.of(Format.EIGHTH).rejectingLoss().trusted();
-  private static final Payloads OLDER = Payloads.of(Format.SEVENTH).rejectingLoss().trusted();
+  private static final Payloads CODEC = Payloads.of(8).rejectingLoss().trusted();
+  private static final Payloads OLDER = Payloads.of(7).rejectingLoss().trusted();
   private static final List<String> NAMES = List.of("a", "b", "c", "d", "e", "f", "g", "h", "z1");
 
   /** Its hash code differs in each copy, as that of a record with an enum does in each JVM. */

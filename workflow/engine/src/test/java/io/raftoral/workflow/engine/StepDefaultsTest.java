@@ -260,7 +260,7 @@ class StepDefaultsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {Format.EIGHTH, Format.NEWEST})
+  @ValueSource(ints = {8, Format.NEWEST})
   void aStoredEdition2RunGetsTheDefaultsAndOneKeyIfTheCodeOptsIn(int format) {
     RetryPolicy thrice =
         new RetryPolicy(3, Duration.ofMinutes(1), Duration.ofMinutes(1), List.of(), List.of(), 0);

@@ -13,7 +13,6 @@ import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -117,13 +116,13 @@ class StoredValueChecksTest {
   @ParameterizedTest
   @ValueSource(strings = {"refused", "accepted"})
   void anAssignmentKeepsItsOutcome(String outcome) {
-    assertFinishes(upgraded(Format.SIXTH, outcome.equals("refused"), "charge"), outcome);
+    assertFinishes(upgraded(6, outcome.equals("refused"), "charge"), outcome);
   }
 
   @Test
   void aRefusalKeepsTheWordsThatALaterStepHasStored() {
     RacingCluster cluster =
-        stored(Format.SIXTH, catching(StoredValueChecksTest::refuse, true, "charge")).start();
+        stored(6, catching(StoredValueChecksTest::refuse, true, "charge")).start();
     SortedSet<String> reversed = new TreeSet<>(List.of("a", "b")).reversed();
     cluster.deployed.deploy(
         catching(
@@ -137,8 +136,7 @@ class StoredValueChecksTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aRealDivergenceIsReportedWhereTheCodeHasChanged(boolean wasRefused) {
-    assertThat(upgraded(Format.SIXTH, wasRefused, "renamed").run().problem())
-        .contains("charge", "renamed");
+    assertThat(upgraded(6, wasRefused, "renamed").run().problem()).contains("charge", "renamed");
   }
 
   private String substituting(WorkflowContext context, boolean refuses) {
@@ -163,8 +161,7 @@ class StoredValueChecksTest {
   /** The two lambdas are two builds. */
   @Test
   void aSubstituteIsRecognizedIfTheUpgradeAlsoChangesTheCode() {
-    RacingCluster cluster =
-        stored(Format.SIXTH, type((context, _) -> substituting(context, true))).start();
+    RacingCluster cluster = stored(6, type((context, _) -> substituting(context, true))).start();
     cluster.deployed.deploy(type((context, _) -> substituting(context, false)));
 
     assertFinishes(cluster, "refused FR");
@@ -172,7 +169,7 @@ class StoredValueChecksTest {
 
   @Test
   void aLaterFormatNeverUsesTheEarlierChecks() {
-    assertThat(upgraded(Format.SEVENTH, true, "charge").run().problem()).contains("diverged");
+    assertThat(upgraded(7, true, "charge").run().problem()).contains("diverged");
   }
 
   @Test
@@ -185,7 +182,7 @@ class StoredValueChecksTest {
               RacingCluster.call(context, ledger, "charge");
               return context.receive("go", String.class);
             });
-    RacingCluster cluster = stored(Format.SIXTH, type).start();
+    RacingCluster cluster = stored(6, type).start();
     cluster.cancel();
     cluster.deployed.deploy(type);
     cluster.deployed.execute(new Request.Restart("w", 2, 0, "restart"));
@@ -227,7 +224,7 @@ class StoredValueChecksTest {
   @CsvSource({"DE, COMPLETED", "FR, RUNNING"})
   void aQueryReplaysARefusedContinuation(String country, RunStatus status) {
     RacingCluster cluster =
-        stored(Format.SIXTH, DeployedCluster.build(Moving.class, (BooleanSupplier) () -> true));
+        stored(6, DeployedCluster.build(Moving.class, (BooleanSupplier) () -> true));
     cluster.deployed.start("w", "{'country':'" + country + "'}");
     cluster.deployed.deploy(DeployedCluster.build(Moving.class, (BooleanSupplier) () -> false));
     assertThat(cluster.run().summary().status()).isEqualTo(status);

@@ -186,7 +186,7 @@ class SuggestedRestartTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {Format.FIRST, Format.THIRD, Format.FIFTH})
+  @ValueSource(ints = {Format.FIRST, 3, 5})
   void aStoredSagaWithoutCompensationMarksHasNoSafePoint(int format) {
     cluster =
         RacingCluster.running(
@@ -216,7 +216,7 @@ class SuggestedRestartTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {Format.THIRD, Format.SIXTH})
+  @ValueSource(ints = {3, 6})
   void aStoredThreadsSubscriptionIsNotRewoundToACaughtFailure(int format) {
     assertSubscriptionResumes(OldRules.THREADS.inFormat(format));
   }
@@ -250,7 +250,7 @@ class SuggestedRestartTest {
 
   @Test
   void anUpdateAtTheEndOfAStoredJournalWithoutHandlerMarksIsNotRepeated() {
-    assertUpdateIsNotRepeated(OldRules.EDITION_1.inFormat(Format.FIFTH), "upgrade");
+    assertUpdateIsNotRepeated(OldRules.EDITION_1.inFormat(5), "upgrade");
   }
 
   private void assertUpdateIsNotRepeated(OldRules rules, String effect) {

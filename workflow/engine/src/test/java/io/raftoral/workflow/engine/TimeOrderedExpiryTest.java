@@ -17,7 +17,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
-import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,7 +96,7 @@ class TimeOrderedExpiryTest {
 
   @Test
   void storedFormat4RunsExpireOnTime() {
-    var older = STEPS.withOldRules(OldRules.EDITION_1.inFormat(Format.FOURTH));
+    var older = STEPS.withOldRules(OldRules.EDITION_1.inFormat(4));
     TestCluster threeNodes =
         start(TestCluster.unopened(3, config -> config.withRetention(POLICY), older));
     completeRuns(threeNodes, "expired", 20, 0);

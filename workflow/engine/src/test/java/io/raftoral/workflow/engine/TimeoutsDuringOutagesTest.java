@@ -15,7 +15,6 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,7 +88,7 @@ class TimeoutsDuringOutagesTest {
 
   @Test
   void aStoredRunWithoutCompensationMarksKeepsRetryingBeyondTheHour() {
-    assertCompensationRetries(OldRules.EDITION_1.inFormat(Format.FIFTH), "failover");
+    assertCompensationRetries(OldRules.EDITION_1.inFormat(5), "failover");
   }
 
   @Test

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * must neither fail nor execute its compensations.
  */
 class UnreadableHistoryTest {
-  private static final OldRules FORMAT_3 = OldRules.EDITION_1.inFormat(Format.THIRD);
+  private static final OldRules FORMAT_3 = OldRules.EDITION_1.inFormat(3);
 
   private final List<String> world = new ArrayList<>();
 
@@ -290,7 +290,7 @@ class UnreadableHistoryTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {Format.FIRST, Format.THIRD, Format.NEWEST})
+  @ValueSource(ints = {Format.FIRST, 3, Format.NEWEST})
   void aStoredEdition1RunCanCatchAResultThatItsOwnBuildCannotDecode(int format) {
     WorkflowType<?, ?> type =
         saga(

@@ -15,7 +15,6 @@ import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.base.OldRules;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -143,7 +142,7 @@ class WovenMembersTest {
       String form, String before, String now) {
     var cluster =
         new DeployedCluster(
-            OwnersMode.LEADER, RESULTS.withOldRules(OldRules.EDITION_2.inFormat(Format.SEVENTH)));
+            OwnersMode.LEADER, RESULTS.withOldRules(OldRules.EDITION_2.inFormat(7)));
     cluster.start("old", "'" + form + "'");
     cluster.deploy(RESULTS);
     cluster.start("new", "'" + form + "'");
@@ -196,8 +195,7 @@ class WovenMembersTest {
   void handlersAreInheritedFromAPackagePrivateClassExceptInAStoredFormat7Run() {
     WorkflowType<?, ?> type = WorkflowType.of(OwnEntry.class);
     var cluster =
-        new DeployedCluster(
-            OwnersMode.LEADER, type.withOldRules(OldRules.EDITION_2.inFormat(Format.SEVENTH)));
+        new DeployedCluster(OwnersMode.LEADER, type.withOldRules(OldRules.EDITION_2.inFormat(7)));
     cluster.start("old", "'a'");
     cluster.signal("old", "add", "[{'id':'b'}]");
     cluster.deploy(type);

@@ -23,7 +23,6 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.SearchConditions;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -100,9 +99,6 @@ class ReadRequestsTest extends RequestServerFixture {
     others.add(() -> bytes(new Answer.Matches(onLeader)));
     assertThat(ask(new Request.Search(RunSearch.ALL), LONG)).isEqualTo(local);
     assertThat(ask(stuck, LONG)).isEqualTo(new Answer.Matches(onLeader));
-
-    others.add(() -> bytes(new Answer.Matches(onLeader, SearchConditions.THIRD)));
-    assertThat(ask(stuck, LONG)).isEqualTo(local);
 
     others.add(() -> failed(Reason.UNREACHABLE, false));
     assertThat(ask(stuck, LONG)).isEqualTo(local);

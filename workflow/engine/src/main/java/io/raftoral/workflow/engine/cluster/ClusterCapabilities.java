@@ -8,6 +8,7 @@ import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.wire.Format;
@@ -49,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the apply thread and read by any thread.
  */
 public final class ClusterCapabilities implements Ownership.Policy {
+  private static final int INITIAL_FORMAT = GroupMetadata.EMPTY.format();
+
   /** The version number which means that no version can be started. */
   public static final int NONE = 0;
 
@@ -69,7 +72,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile boolean avoidanceAgreed;
   private final SharedSettings settings = new SharedSettings();
   private volatile List<String> localExporters = List.of();
-  private volatile int format = Format.FIRST;
+  private volatile int format = INITIAL_FORMAT;
   private volatile OwnerTable owners = OwnerTable.NONE;
   private volatile LongPredicate reachable = _ -> true;
 
@@ -238,9 +241,9 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> announced = nodes;
     return membersWithStandbys.stream()
         .map(announced::get)
-        .mapToInt(node -> node == null ? Format.FIRST : node.format())
+        .mapToInt(node -> node == null ? INITIAL_FORMAT : node.format())
         .min()
-        .orElse(Format.FIRST);
+        .orElse(INITIAL_FORMAT);
   }
 
   /** Returns the newest format that all members support, ignoring those that have never been up. */
@@ -251,7 +254,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
         .filter(Objects::nonNull)
         .mapToInt(NodeTypes::format)
         .min()
-        .orElse(Format.FIRST);
+        .orElse(INITIAL_FORMAT);
   }
 
   @Override

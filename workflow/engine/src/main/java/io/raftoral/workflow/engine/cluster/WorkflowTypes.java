@@ -6,12 +6,10 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.OldRules;
-import io.raftoral.workflow.base.RecordedRule;
 import io.raftoral.workflow.engine.runtime.Invariants;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
-import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.Shapes;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -32,24 +30,13 @@ import org.slf4j.Logger;
 public final class WorkflowTypes {
   private static final Logger LOG = QueuedLog.of(WorkflowTypes.class);
 
-  /**
-   * The maximum number of variables remembered. A bound is needed because names may be computed.
-   */
-  private static final int MAX_VARIABLES = 10_000;
-
   private final NavigableMap<String, NavigableMap<Integer, WorkflowType<?, ?>>> types =
       new TreeMap<>();
-
-  /** The types of those variables whose JSON must be converted for clients of release 0.1.0. */
-  private final Map<VariableName, Type> variables = new ConcurrentHashMap<>();
 
   /** The signals and updates observed at run time, for code that does not declare them. */
   private final Map<TypeVersion, SeenMessages> messages = new ConcurrentHashMap<>();
 
   private final Set<String> warnings = ConcurrentHashMap.newKeySet();
-
-  /** Identifies a variable across all runs of a type version. */
-  private record VariableName(String type, int version, String variable) {}
 
   /**
    * Creates a registry of the given types.
@@ -156,33 +143,6 @@ public final class WorkflowTypes {
   public List<Integer> versions(String name) {
     NavigableMap<Integer, WorkflowType<?, ?>> versions = types.get(name);
     return versions == null ? List.of() : List.copyOf(versions.descendingKeySet());
-  }
-
-  /** Returns whether the result of any type must be converted for clients of release 0.1.0. */
-  public boolean hasResultsToConvert() {
-    return types.values().stream()
-        .flatMap(versions -> versions.values().stream())
-        .anyMatch(type -> Payloads.differsForClients(type.resultType()));
-  }
-
-  /** Records that a run's code has declared a variable. Any thread. */
-  public void recordVariable(RunInfo run, String variable, Type type) {
-    if (Payloads.differsForClients(type) && variables.size() < MAX_VARIABLES) {
-      variables.put(new VariableName(run.type(), run.version(), variable), type);
-    }
-  }
-
-  /**
-   * Converts a variable's JSON to the form that clients of every release can read. This also works
-   * for sleeping and finished runs, provided that some run of the type has declared the variable
-   * since this node started.
-   */
-  public byte[] convertForClients(RunInfo run, String variable, byte[] json) {
-    Type type =
-        !RecordedRule.DECLARED_TYPES.isIn(run.format())
-            ? null
-            : variables.get(new VariableName(run.type(), run.version(), variable));
-    return type == null ? json : Payloads.forClients("variable " + variable, type, json);
   }
 
   /** Returns all type versions, sorted by name and version. */

@@ -5,7 +5,6 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.SearchConditions;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -44,7 +43,7 @@ final class FailureQuery {
 
   FailureQuery(String searchString) {
     lowerCase = searchString.toLowerCase(Locale.ROOT);
-    hasDigits = SearchConditions.hasDigits(searchString);
+    hasDigits = searchString.chars().anyMatch(each -> each >= '0' && each <= '9');
     fragments = ID_CHARACTERS.splitAsStream(lowerCase).distinct().toList();
     String[] literals = lowerCase.split("#", -1);
     if (literals.length > MAX_WILDCARDS + 1) {

@@ -16,6 +16,7 @@ import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.payload.ValueReference;
+import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import io.raftoral.workflow.wire.TaskExecution;
@@ -438,7 +439,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     } catch (RuntimeException | Error invalid) {
       throw malformed(invalid);
     }
-    throw new WorkerFailure(TaskResults.toRecord(context, (Result.Failure) result));
+    throw new WorkerFailure(GatewayFailures.unwrap((Result.Failure) result));
   }
 
   /**

@@ -129,9 +129,6 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     if (existing == null) {
       Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
       branch.scope().registerVariable(name, variable);
-      if (branch.scope().belongsToMain()) {
-        services.capabilities().types().recordVariable(info, name, variable.encodingType());
-      }
       return variable;
     }
     boolean isCompatible =

@@ -4,8 +4,6 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.payload.PropertyNames;
 import io.raftoral.workflow.payload.RoundedIntegers;
-import io.raftoral.workflow.wire.GatewayFailures;
-import io.raftoral.workflow.wire.Result;
 import org.slf4j.Logger;
 
 /** Checks a worker's result before it is recorded. Replay never repeats these checks. */
@@ -51,13 +49,5 @@ final class TaskResults {
             .changes(context.info())
             .checkJson(type.resultType(), result)
         != null;
-  }
-
-  /**
-   * Returns a worker's failure as the journal stores it, without the wrapper that {@link
-   * GatewayFailures} adds.
-   */
-  static Result.Failure toRecord(RunEnvironment context, Result.Failure failure) {
-    return GatewayFailures.unwrap(failure, context.services().capabilities().format());
   }
 }

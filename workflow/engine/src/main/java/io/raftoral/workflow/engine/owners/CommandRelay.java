@@ -226,8 +226,7 @@ public final class CommandRelay {
     this.group = group;
     this.channel = channel;
     this.self = self;
-    // Older releases can apply this command too. Run numbers count up from 1, so no run ever has
-    // this number.
+    // Run numbers count up from 1, so no run ever has this number.
     noOp =
         CommandCodec.encode(
             new Command.Wake(0, NO_RUN | self.node() << Integer.SIZE ^ self.life(), 0));

@@ -15,7 +15,6 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.base.HistoryFacts;
 import io.raftoral.workflow.base.RecordedRule;
@@ -60,7 +59,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -152,7 +150,7 @@ public final class EngineViews {
         Answer.History page = history(history.workflowId(), history.pageToken(), history.limit());
         yield page == null ? Answer.unknown(history.workflowId()) : page;
       }
-      case Request.ListRuns list -> new Answer.Listed(list(list.filter()), SearchConditions.NEWEST);
+      case Request.ListRuns list -> new Answer.Listed(list(list.filter()));
       case Request.AskSchedules ask -> schedules(ask);
       case Request.AskQueues ask -> queues(ask.name());
       case Request.AskInbox ask -> InboxPages.read(reader, ask);
@@ -160,8 +158,7 @@ public final class EngineViews {
           new Answer.RecoveryPage(
               reader.recovery(), reader.heldIds(ask.afterId(), Request.ChangeRecovery.MAX_IDS));
       case Request.AskTypes _ -> new Answer.Types(types.describe());
-      case Request.Search search ->
-          new Answer.Matches(finder.search(search.search()), SearchConditions.NEWEST);
+      case Request.Search search -> new Answer.Matches(finder.search(search.search()));
       case Request.AskFailingSteps ask -> FailingSteps.read(reader, index, ask);
       case Request.AskStatistics ask ->
           new Answer.Statistics(index.statistics(ask.seconds(), clock.nowMs()));
@@ -190,17 +187,16 @@ public final class EngineViews {
 
   private Answer schedules(Request.AskSchedules ask) {
     String id = ask.id();
-    UnaryOperator<Schedule> seen = schedule -> schedule.seenIn(ask.clientFormat());
     if (id.isEmpty()) {
       return new Answer.Schedules(
-          schedules().stream().map(seen).map(Schedule::withoutInput).toList());
+          schedules().stream().map(Schedule::seen).map(Schedule::withoutInput).toList());
     }
     Schedule found = schedule(id);
     return found == null
         ? new Answer.Refused(
             Refusal.UNKNOWN_WORKFLOW,
             "no schedule has the id \"" + id + "\": raftoral schedule list shows them")
-        : new Answer.Schedules(List.of(seen.apply(found)), retainedSinceMs(found.type()));
+        : new Answer.Schedules(List.of(found.seen()), retainedSinceMs(found.type()));
   }
 
   /** The time before which finished runs of a type may have expired; 0 if they never do. */
@@ -582,41 +578,6 @@ public final class EngineViews {
   public String workflowType(String id) {
     RunInfo info = reader.info(id);
     return info == null ? "" : info.type();
-  }
-
-  /** Whether {@link #toClientEncoding} has to convert the results of any registered type. */
-  public boolean needsResultConversion() {
-    return types.hasResultsToConvert();
-  }
-
-  /**
-   * Converts a run's result to the encoding that clients of every release can read. Reads the
-   * store, so it must not be called on the apply thread.
-   */
-  public RunEnd toClientEncoding(RunEnd end) {
-    RunInfo info = end.outcome() instanceof Result.Value ? reader.info(end.workflowId()) : null;
-    WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
-    if (!(end.outcome() instanceof Result.Value value)
-        || info == null
-        || type == null
-        || info.run() != end.run()
-        || !RecordedRule.DECLARED_TYPES.isIn(info.format())) {
-      return end;
-    }
-    if (!Payloads.differsForClients(type.resultType()) || ValueReference.is(value.json())) {
-      return end;
-    }
-    Envelopes envelopes = config.envelopes();
-    String what = "the result of " + end.workflowId();
-    byte[] readable =
-        Payloads.forClients(what, type.resultType(), envelopes.open(what, value.json()));
-    return new RunEnd(
-        end.workflowId(),
-        end.run(),
-        end.status(),
-        new Result.Value(envelopes.seal(readable)),
-        end.format(),
-        end.resultType());
   }
 
   /** Returns the state of this node's replica of a run, including the reason if it is blocked. */

@@ -172,9 +172,7 @@ final class Queries {
       return variable;
     }
     if (variable != null) {
-      return seal(
-          id,
-          types.convertForClients(info, name, open("variable " + name + " of " + id, variable)));
+      return seal(id, open("variable " + name + " of " + id, variable));
     }
     throw new RefusedException(
         RefusedException.Code.BAD_REQUEST,
@@ -283,28 +281,17 @@ final class Queries {
               && envelopes.areSecret()
               && (refused.refusal() == Answer.Refusal.BAD_REQUEST
                   || refused.refusal() == Answer.Refusal.OUTCOME_UNKNOWN);
-      throw mayQuoteValues
-          ? refused.refusal().toException(sealMessage(refused.message(), request))
-          : known;
+      throw mayQuoteValues ? refused.refusal().toException(sealMessage(refused.message())) : known;
     } catch (Exception | StackOverflowError | AssertionError failed) {
       Result.Failure failure = Result.Failure.of(failed);
       WorkflowLog.logFailure(
           what, envelopes.areSecret() ? SealedResults.redacted(failure) : failure);
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST,
-          what + " failed: " + sealMessage(failure.causes(), request));
+          RefusedException.Code.BAD_REQUEST, what + " failed: " + sealMessage(failure.causes()));
     }
   }
 
-  /**
-   * Encrypts an exception's message. Clients up to release 0.7.0 do not decrypt refusals, so they
-   * get plaintext if their argument is encrypted, although they may have copied it (decision 0032).
-   */
-  private String sealMessage(String message, Request.Query request) {
-    byte[] argument = request.argumentJson();
-    if (!request.opensRefusals() && Envelopes.isSealed(argument) && !ValueReference.is(argument)) {
-      return message;
-    }
+  private String sealMessage(String message) {
     return RequestValues.seal(envelopes::seal, message);
   }
 

@@ -54,7 +54,6 @@ public final class QueryTask implements AutoCloseable {
 
   private @Nullable Settlement settlement;
   private @Nullable Point point;
-  private boolean ownerIsOlderRelease;
   private boolean needsReplay;
   private volatile boolean closed;
 
@@ -177,7 +176,7 @@ public final class QueryTask implements AutoCloseable {
       position = positionBeforeEnd(head);
     } else if (head.isAsleep()) {
       settlement = null;
-    } else if (ownerIsOlderRelease || runs.cannotExecute(newest)) {
+    } else if (runs.cannotExecute(newest)) {
       position = position == 0 ? Settlement.NOT_STARTED : position;
     } else if (runs.owns(newest)) {
       position = pollSettlement(newest, head);
@@ -275,9 +274,6 @@ public final class QueryTask implements AutoCloseable {
     if (response instanceof Answer.Answered answered && point == null) {
       ByteBuffer encoded = ByteBuffer.wrap(answered.json());
       point = new Point(encoded.getLong(), encoded.getLong());
-    } else if (response instanceof Answer.Refused refused) {
-      // Release 0.4.0 rejects the request as an unknown query.
-      ownerIsOlderRelease = refused.refusal() == Answer.Refusal.BAD_REQUEST;
     }
   }
 

@@ -194,7 +194,7 @@ final class Commands {
               announce.requestId());
       case Request.CreateSchedule create -> {
         yield createSchedule(
-            definition(create), create.requestId(), create.replace(), create.seen());
+            create.schedule(), create.requestId(), create.replace(), create.seen());
       }
       case Request.ChangeSchedule change -> {
         yield changeSchedule(change);
@@ -735,11 +735,6 @@ final class Commands {
     return RequestValues.seal(
         value -> config.envelopes().sealMessage(request.requestId(), value),
         offload(request.workflowId(), json));
-  }
-
-  private Schedule definition(Request.CreateSchedule create) {
-    Schedule stored = create.isFromOldClient() ? reader.schedule(create.schedule().id()) : null;
-    return stored == null ? create.schedule() : create.schedule().withWindow(stored.window());
   }
 
   private Command createSchedule(

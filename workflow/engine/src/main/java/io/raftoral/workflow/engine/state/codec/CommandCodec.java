@@ -7,6 +7,7 @@ import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Schedule;
@@ -18,8 +19,8 @@ import java.util.BitSet;
 /**
  * Encodes and decodes the commands in the Raft log.
  *
- * <p>Every command carries the oldest applier version that understands it. An older node stops with
- * {@link UnknownCommandException}; it never skips a command.
+ * <p>Every command carries the applier version that it needs. An older node stops with {@link
+ * UnknownCommandException}; it never skips a command.
  *
  * <p>The protobuf schema uses older names for some commands: {@code Rest} is {@link Command.Sleep},
  * {@code Forget} is {@link Command.RemoveFinished}, {@code StartAgain} is {@link
@@ -271,68 +272,14 @@ public final class CommandCodec {
   }
 
   /**
-   * Returns the oldest applier version that understands the command with the fields that it uses.
+   * Returns the version to send a command with. The commands that precede {@link Format#EXECUTABLE}
+   * keep their first versions, so a node that was not upgraded stalls the cluster without stopping.
    */
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
-      case Command.DecideStep _ -> 8;
-      case Command.Expire e when !e.warnings().isEmpty() -> e.compensate() ? 9 : 8;
-      case Command.Restart r when r.keys().getSerializedSize() > 0 -> 8;
-      case Command.StartWithOptions options when options.update() -> 6;
-      case Command.RecordExecution _, Command.EndExecution _ -> 6;
-      case Command.Signal s when s.validated() -> 5;
-      case Command.StartWithOptions options when options.validated() -> 5;
-      case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
-      case Command.Restart r
-          when !r.requester().isEmpty()
-              || r.prefixes().stream().anyMatch(part -> !part.timesMs().isEmpty()) ->
-          4;
-      case Command.CreateSchedule s when s.schedule().window().isLimited() -> 10;
-      case Command.CreateSchedule s when s.schedule().runTimeoutMs() != 0 -> 8;
-      case Command.CreateSchedule s when s.replace() || !s.expectedRevision().isEmpty() -> 4;
-      case Command.ChangeSchedule s when !s.expectedRevision().isEmpty() -> 4;
-      case Command.RemoveFinished _,
-          Command.Progress _,
-          Command.Restart _,
-          Command.Announce _,
-          Command.CreateSchedule _,
-          Command.ChangeSchedule _,
-          Command.ScheduleDue _,
-          Command.UpdateRoster _ ->
-          2;
-      case Command.ExpireFinished _, Command.MigrateFinished _ -> 6;
-      case Command.AdvanceExport _, Command.ChangeExporter _ -> 6;
-      case Command.ChangeRecovery c -> c.request().kind().editsInbox() ? 8 : 7;
-      case Command.PauseType _ -> 11;
-      case Command.ContinueWork _ -> 9;
-      case Command.Delete _ -> 5;
-      case Command.AssignSlots a when a.marked() != null -> 5;
-      case Command.AssignSlots _,
-          Command.PutQueue _,
-          Command.ChangeQueue _,
-          Command.QueueDue _,
-          Command.RequestPermit _,
-          Command.ReleasePermits _,
-          Command.TransferPermit _,
-          Command.RenewPermits _,
-          Command.RevokePermits _ ->
-          4;
-      case Command.Expire e when e.epoch().value() > 0 -> 4;
-      case Command.Expire e when e.compensate() -> 3;
-      case Command.Start s when !s.headers().isEmpty() -> 3;
-      case Command.Signal s
-          when s.run() != Command.ANY_RUN || s.strict() || !s.requester().isEmpty() ->
-          4;
-      case Command.StartWithOptions options
-          when options.strict() || options.start().delayMs() > 0 || options.queue() != null ->
-          4;
-      case Command.Cancel c when c.run() != Command.ANY_RUN || !c.requester().isEmpty() -> 4;
-      case Command.RaiseFormat _,
-          Command.RetimeSchedule _,
-          Command.StartWithOptions _,
-          Command.Diverged _ ->
-          3;
-      default -> 1;
+      case Command.Announce _, Command.UpdateRoster _ -> 2;
+      case Command.RaiseFormat _ -> 3;
+      default -> 11;
     };
   }
 

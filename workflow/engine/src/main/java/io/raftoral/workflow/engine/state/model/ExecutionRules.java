@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.workflow.base.RecordedRule;
-import io.raftoral.workflow.wire.Format;
 
 /**
  * The execution rules that are fixed when a run starts, because its journal can only be replayed
@@ -23,7 +22,7 @@ public record ExecutionRules(boolean cooperative, int recordedEdition, int journ
   /** Returns the format in which the journal was started, or 0 if that was before format 6. */
   int knownJournalFormat() {
     // Format 6 recorded an edition, but no journal format.
-    return recordedEdition == BEFORE_EDITIONS ? 0 : Math.max(Format.SIXTH, journalFormat);
+    return recordedEdition == BEFORE_EDITIONS ? 0 : Math.max(6, journalFormat);
   }
 
   /** Returns the run's edition. */

@@ -121,7 +121,7 @@ class ApplierTest {
 
   @Test
   void cancellationAndTerminationReachTheEndOfALongChainOfChildren() {
-    apply(1, new Command.RaiseFormat(100, Format.FIFTH, "cluster"));
+    apply(1, new Command.RaiseFormat(100, 5, "cluster"));
     RunInfo last = startRun("root");
     for (int depth = 0; depth < 10_000; depth++) {
       Outcome.ChildStart child =

@@ -21,7 +21,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -59,7 +58,7 @@ class ExpiryIndexTest {
 
   @Test
   void batchLimitSkipsNoRunThatEndedInTheSameMillisecond() {
-    raiseFormat(Format.FIFTH);
+    raiseFormat(5);
     List.of(start("a"), start("b"), start("c")).reversed().forEach(this::complete);
     apply(new Command.ExpireFinished(100, COMPLETED, 100, 2, 2));
     assertThat(reader.storedRunCount()).isEqualTo(3);
@@ -70,7 +69,7 @@ class ExpiryIndexTest {
 
   @Test
   void newerRunKeepsItsId() {
-    raiseFormat(Format.FIFTH);
+    raiseFormat(5);
     complete(start("a"));
     apply(
         new Command.StartWithOptions(
@@ -91,7 +90,7 @@ class ExpiryIndexTest {
 
   @Test
   void requestRecordsAreDeletedWithTheirRun() {
-    raiseFormat(Format.FIFTH);
+    raiseFormat(5);
     RunInfo run = start("a");
     apply(new Command.Cancel(100, "a", "request", "reason", false));
     complete(run);
@@ -100,20 +99,20 @@ class ExpiryIndexTest {
 
   @Test
   void runThatSpansTheUpgradeLosesItsEarlierRecordsToo() {
-    raiseFormat(Format.FOURTH);
+    raiseFormat(4);
     RunInfo run = start("a");
     apply(new Command.Cancel(100, "a", "request", "reason", false));
-    raiseFormat(Format.FIFTH);
+    raiseFormat(5);
     complete(run);
     assertExpiryLeavesNothing();
   }
 
   @Test
   void runsCanBeDeletedAndReplacedDuringTheMigration() {
-    raiseFormat(Format.FOURTH);
+    raiseFormat(4);
     List<RunInfo> old = List.of(start("a"), start("b"), start("c"));
     old.forEach(this::complete);
-    raiseFormat(Format.FIFTH);
+    raiseFormat(5);
     apply(new Command.Delete(200, "a", old.getFirst().run(), "before"));
     complete(start("a"));
     while (new ExpiryReader(reader).needsMigration()) {

@@ -21,7 +21,6 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -101,7 +100,7 @@ class RequestsTest {
   void reusingARequestIdForADifferentRequestIsRejected() {
     apply(start("1"));
     apply(signal("old"));
-    apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"));
+    apply(new Command.RaiseFormat(nowMs, 3, "id"));
     assertThat(requestStatus(apply(cancel("old", false))))
         .as("the older format did not record the content of the request")
         .isEqualTo(RequestStatus.KNOWN);
@@ -165,7 +164,7 @@ class RequestsTest {
 
   @Test
   void aRequestIsDeduplicatedEvenIfOnlyOneCopyIsEncrypted() {
-    apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"), start("1"));
+    apply(new Command.RaiseFormat(nowMs, 3, "id"), start("1"));
     byte[] sealed = json("encrypted(k:AAAA)");
     apply(new Command.Signal(nowMs, ID, "a", "s", sealed, false), signal("b"));
 
