@@ -46,7 +46,7 @@ final class SearchCheck {
     RunMatches page = null;
     do {
       if (!(views.answer(new Request.Search(page == null ? search : search.after(page)))
-          instanceof Answer.Matches(RunMatches next, _))) {
+          instanceof Answer.Matches(RunMatches next))) {
         throw new IllegalStateException("no result for " + search);
       }
       page = next;

@@ -215,7 +215,7 @@ class ClientCodecTest {
         new ChangeSchedule("s", ChangeSchedule.Kind.DELETE, "r"),
         new Request.CreateSchedule(
             SCHEDULE.withWindow(new ScheduleWindow(Instant.EPOCH, Instant.ofEpochMilli(7))), "r"),
-        new Request.CreateSchedule(SCHEDULE, "r", true, "", true),
+        new Request.CreateSchedule(SCHEDULE, "r", true, ""),
         new Request.AskSchedules(""),
         new Request.AskSchedules("s"),
         new Request.PutQueue(
