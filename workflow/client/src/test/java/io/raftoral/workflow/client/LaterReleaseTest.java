@@ -67,7 +67,7 @@ class LaterReleaseTest {
                     .setStatus(ClientProto.RunStatus.RUN_STATUS_COMPLETED));
 
     assertThat(
-            decode(ClientProto.Answer.newBuilder().setPage(page), Answer.Listed.class)
+            decode(ClientProto.Answer.newBuilder().setPage(page.setKnows(5)), Answer.Listed.class)
                 .page()
                 .runs())
         .extracting(run -> run.workflowId() + " " + run.status())

@@ -142,17 +142,6 @@ class PropertyEvolutionTest {
     assertThat(carryOver(Page.class, "{'offset':3}", new Page(4))).isEqualTo("{'cursor':4}");
   }
 
-  enum Tier {
-    GOLD;
-
-    @Override
-    public String toString() {
-      return "Gold tier";
-    }
-  }
-
-  record Member(Tier tier) {}
-
   @Test
   void randomJsonSurvivesParsingAndWriting() {
     Random random = new Random(1);

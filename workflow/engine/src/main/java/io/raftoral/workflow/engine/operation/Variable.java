@@ -83,7 +83,7 @@ public final class Variable<T extends @Nullable Object>
    * The type used for encoding. Release 0.1.0 supports only raw classes, and its runs must keep
    * their encoding.
    */
-  Type encodingType() {
+  private Type encodingType() {
     return !context.has(RecordedRule.DECLARED_TYPES) ? rawClass : type;
   }
 
