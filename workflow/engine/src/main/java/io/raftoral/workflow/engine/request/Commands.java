@@ -148,9 +148,7 @@ final class Commands {
             storedRequester(cancel.by()),
             cancel.terminate() && mayBeInEffect(cancel.workflowId(), runs));
       }
-      case Request.Restart restart -> {
-        yield restarts.restart(restart, runs);
-      }
+      case Request.Restart restart -> restarts.restart(restart, runs);
       case Request.DecideStep step -> {
         RunInfo.checkId(step.workflowId());
         if (step.fail() && step.step().isEmpty()) {
