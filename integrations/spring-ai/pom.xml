@@ -20,8 +20,7 @@
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
     <!-- Tests run with the versions that Boot manages, as services do. -->
     <version.spring-boot>4.2.1</version.spring-boot>
-    <!-- 2.1 keeps a model's reasoning in message parts, which RecordedResponses does not record yet. -->
-    <version.spring-ai>2.0.3</version.spring-ai>
+    <version.spring-ai>2.1.1</version.spring-ai>
     <version.jackson>3.1.9</version.jackson>
   </properties>
   <dependencyManagement>
@@ -39,9 +38,10 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- A provider whose responses contain data that the next request must repeat. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-anthropic</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><scope>test</scope></dependency>
+    <!-- Neither this module nor spring-ai-systemone, which only its decision model needs, resolves at 2.1.1. -->
+    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><version>2.1.0</version><scope>test</scope><exclusions><exclusion><groupId>org.springframework.ai</groupId><artifactId>spring-ai-systemone</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>${version.aws-sdk}</version><scope>test</scope></dependency>
-    <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.0.3. -->
+    <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.1. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-deepseek</artifactId><version>2.0.0-M2</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-google-genai</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-vector-store-advisor</artifactId><scope>test</scope></dependency>

@@ -8,20 +8,22 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.springframework.ai.chat.messages.AssistantMessage;
+import org.springframework.ai.chat.messages.part.MediaPart;
+import org.springframework.ai.chat.messages.part.MessagePart;
+import org.springframework.ai.chat.messages.part.StreamingParts;
 import org.springframework.ai.chat.metadata.ChatGenerationMetadata;
 import org.springframework.ai.chat.metadata.ChatResponseMetadata;
 import org.springframework.ai.chat.metadata.Usage;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.model.Generation;
 import org.springframework.ai.chat.model.MessageAggregator;
-import org.springframework.ai.content.Media;
 import org.springframework.util.StringUtils;
 import reactor.core.publisher.Sinks;
 
 /**
- * Joins the chunks of a streamed answer. Spring AI's {@link MessageAggregator} alone drops media,
- * cached token counts and the fields of message subclasses, and it loses the finish reason if
- * another chunk follows.
+ * Joins the chunks of a streamed answer. Spring AI's {@link MessageAggregator} alone drops media
+ * that has no part index, cached token counts and the fields of message subclasses, and it loses
+ * the finish reason if another chunk follows.
  */
 final class AnswerParts {
   /** The metadata key under which Ollama streams its reasoning, as deltas. */
@@ -29,7 +31,7 @@ final class AnswerParts {
 
   private final Sinks.Many<ChatResponse> parts = Sinks.many().unicast().onBackpressureBuffer();
   private final AtomicReference<@Nullable ChatResponse> joined = new AtomicReference<>();
-  private final List<Media> media = new ArrayList<>();
+  private final List<MessagePart> media = new ArrayList<>();
 
   /** The latest usage that has both input and output tokens. */
   private @Nullable Usage usage;
@@ -51,14 +53,6 @@ final class AnswerParts {
     parts.tryEmitNext(part).orThrow();
     if (part.getResult() != null) {
       collect(part.getResult());
-      // Gemini makes one generation of each part of a chunk, such as a thought and a text. The
-      // aggregator reads only the first.
-      for (Generation each : part.getResults().subList(1, part.getResults().size())) {
-        if (Integer.valueOf(0).equals(each.getOutput().getMetadata().get("candidateIndex"))) {
-          parts.tryEmitNext(new ChatResponse(List.of(each))).orThrow();
-          collect(each);
-        }
-      }
     }
     // Spring AI drops Ollama's finish reason if the last chunk lacks a token count.
     if (Boolean.TRUE.equals(part.getMetadata().get("done")) && finish.getFinishReason() == null) {
@@ -72,30 +66,18 @@ final class AnswerParts {
 
   private void collect(Generation chunk) {
     AssistantMessage message = chunk.getOutput();
-    media.addAll(message.getMedia());
+    message.getParts().stream()
+        .filter(each -> each instanceof MediaPart && StreamingParts.partIndex(each) == null)
+        .forEach(media::add);
     if (message.getClass() != AssistantMessage.class) {
       subclassChunks.add(message);
     }
     if (message.getMetadata().get(THINKING) instanceof String delta) {
       thinking.append(delta);
     }
-    if (StringUtils.hasText(chunk.getMetadata().getFinishReason())
-        && !hasDefaultFinishReason(message)) {
+    if (StringUtils.hasText(chunk.getMetadata().getFinishReason())) {
       finish = chunk.getMetadata();
     }
-  }
-
-  /**
-   * Spring AI's Gemini model reports STOP for every chunk that has no finish reason. Only string
-   * identity distinguishes the two: the default holds the interned name of an enum constant,
-   * whereas a reason that the provider sent was parsed from JSON.
-   */
-  @SuppressWarnings("ReferenceEquality")
-  private static boolean hasDefaultFinishReason(AssistantMessage chunk) {
-    Object reason = chunk.getMetadata().get("finishReason");
-    return reason != null
-        && reason.getClass().getName().equals("com.google.genai.types.FinishReason")
-        && reason.toString() == "STOP";
   }
 
   /** Returns the complete response, after the last chunk. */
@@ -109,10 +91,9 @@ final class AnswerParts {
     }
     AssistantMessage withMedia =
         AssistantMessage.builder()
-            .content(joinedMessage.getText())
+            .parts(joinedMessage.getParts())
+            .parts(media)
             .properties(properties)
-            .toolCalls(joinedMessage.getToolCalls())
-            .media(media)
             .build();
     ChatResponseMetadata metadata = answer.getMetadata();
     return new ChatResponse(

@@ -13,6 +13,7 @@ import org.springframework.util.ClassUtils;
  * Wraps the Spring AI beans that are injected into workflow constructors. Other beans still get the
  * originals.
  */
+@SuppressWarnings("removal") // ChatMemory
 final class ChatArguments implements WorkflowArgumentCustomizer {
   private final DurableChat durable;
 

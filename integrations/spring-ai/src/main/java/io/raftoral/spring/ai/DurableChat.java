@@ -30,6 +30,7 @@ import org.springframework.core.Ordered;
  * @param aloud whether all model responses are streamed to clients as they are generated, rather
  *     than only those requested with {@code stream()}
  */
+@SuppressWarnings("removal") // ChatMemory
 public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
   /**
    * The advisor order at which an advisor runs inside the recorded model call. Use it for advisors

@@ -192,7 +192,9 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
                 response ->
                     newMessages.add(
                         ModelInput.ofTool(
-                            response.name(), response.id(), response.responseData())));
+                            response.name(),
+                            response.id(),
+                            Objects.requireNonNullElse(response.responseData(), ""))));
       } else {
         newMessages.add(
             ModelInput.of(

@@ -40,11 +40,21 @@ final class ProviderModel implements ChatModel {
           "set spring.ai.openai.max-retries, spring.ai.anthropic.max-retries or spring.ai.retry.max-attempts to 0, or build the model with"
               + " maxRetries(0) or a RetryTemplate without retries");
 
+  private static final boolean HAS_MESSAGE_PARTS =
+      ClassUtils.isPresent(
+          "org.springframework.ai.chat.messages.part.MessagePart",
+          ChatModel.class.getClassLoader());
+
   private final ChatModel plain;
   private final ChatModel modelWithoutRetries;
   private final Duration timeout;
 
   private ProviderModel(ChatModel plain, Duration timeout) {
+    if (!HAS_MESSAGE_PARTS) {
+      throw new ConfigurationException(
+          "raftoral-spring-ai needs Spring AI 2.1 or later, but the class path has an older version:"
+              + " upgrade org.springframework.ai:spring-ai-bom");
+    }
     this.plain = plain;
     this.timeout = timeout;
     modelWithoutRetries = RETRIES.off(ChatModel.class, plain, timeout);

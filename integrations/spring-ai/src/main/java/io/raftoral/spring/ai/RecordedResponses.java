@@ -21,9 +21,11 @@ import org.springframework.ai.chat.messages.MessageType;
 import org.springframework.ai.chat.messages.SystemMessage;
 import org.springframework.ai.chat.messages.ToolResponseMessage;
 import org.springframework.ai.chat.messages.UserMessage;
+import org.springframework.ai.chat.messages.part.MessagePart;
 import org.springframework.ai.chat.metadata.ChatGenerationMetadata;
 import org.springframework.ai.chat.metadata.ChatResponseMetadata;
 import org.springframework.ai.chat.metadata.DefaultUsage;
+import org.springframework.ai.chat.metadata.FinishReasonCategory;
 import org.springframework.ai.chat.metadata.Usage;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.model.Generation;
@@ -44,7 +46,8 @@ final class RecordedResponses {
 
   private static final String MEDIA = "media";
   private static final String FILTERS = "contentFilters";
-  private static final String SUBCLASS = "raftoral.messageSubclass";
+  private static final String FINISH_CATEGORY = "raftoral.finishReasonCategory";
+  static final String SUBCLASS = "raftoral.messageSubclass";
 
   private static final LibraryValues VALUES =
       new LibraryValues(RecordedResponses.class.getClassLoader());
@@ -121,6 +124,9 @@ final class RecordedResponses {
   private static Map<String, @Nullable Object> metadata(Message message) {
     Map<String, Object> metadata = new LinkedHashMap<>(message.getMetadata());
     metadata.remove(MESSAGE_TYPE_KEY);
+    if (!(message instanceof StoredMessage)) {
+      MessageParts.addLayout(message, metadata);
+    }
     return VALUES.writeAll(metadata);
   }
 
@@ -134,6 +140,10 @@ final class RecordedResponses {
     if (!generationMetadata.getContentFilters().isEmpty()) {
       details.put(FILTERS, VALUES.write(List.copyOf(generationMetadata.getContentFilters())));
     }
+    FinishReasonCategory category = generationMetadata.getFinishReasonCategory();
+    if (category != FinishReasonCategory.categorize(generationMetadata.getFinishReason())) {
+      details.put(FINISH_CATEGORY, category.name());
+    }
     if (!assistantMessage.getMedia().isEmpty()) {
       details.put(
           MEDIA,
@@ -144,6 +154,10 @@ final class RecordedResponses {
     if (subclass != null) {
       details.put(SUBCLASS, subclass);
     }
+    Map<String, @Nullable Object> metadata = metadata(assistantMessage);
+    if (assistantMessage instanceof StoredMessage stored) {
+      stored.writeTo(metadata, details);
+    }
     return new ModelAnswer.Message(
         assistantMessage.getText(),
         assistantMessage.getToolCalls().stream()
@@ -153,7 +167,7 @@ final class RecordedResponses {
                         each.id(), each.type(), each.name(), each.arguments()))
             .toList(),
         generationMetadata.getFinishReason(),
-        metadata(assistantMessage),
+        metadata,
         details);
   }
 
@@ -188,7 +202,7 @@ final class RecordedResponses {
     };
   }
 
-  private static Map<String, @Nullable Object> media(Media media) {
+  static Map<String, @Nullable Object> media(Media media) {
     Map<String, @Nullable Object> parts = new LinkedHashMap<>();
     parts.put("type", media.getMimeType().toString());
     parts.put(
@@ -221,7 +235,11 @@ final class RecordedResponses {
             before.results().stream()
                 .map(
                     each ->
-                        new Transcript.Result(each.id(), each.tool(), change.apply(each.said())))
+                        // A result that has only media has no text.
+                        each.said() == null
+                            ? each
+                            : new Transcript.Result(
+                                each.id(), each.tool(), change.apply(each.said())))
                 .toList());
     return after.equals(before) ? message : message(after);
   }
@@ -256,7 +274,7 @@ final class RecordedResponses {
 
   private static Generation generation(ModelAnswer.Message message) {
     Map<String, @Nullable Object> recorded = new LinkedHashMap<>(message.details());
-    Object subclass = recorded.remove(SUBCLASS);
+    recorded.remove(SUBCLASS);
     Map<String, Object> details = VALUES.readAll(recorded);
     List<Media> media = new ArrayList<>();
     if (details.remove(MEDIA) instanceof List<?> all) {
@@ -267,10 +285,17 @@ final class RecordedResponses {
     if (details.remove(FILTERS) instanceof List<?> filters) {
       filters.forEach(each -> generationMetadata.contentFilter(String.valueOf(each)));
     }
-    AssistantMessage assistantMessage =
+    if (details.remove(FINISH_CATEGORY) instanceof String category) {
+      generationMetadata.finishReasonCategory(FinishReasonCategory.valueOf(category));
+    }
+    return new Generation(
+        assistantMessage(message, media), generationMetadata.metadata(details).build());
+  }
+
+  private static AssistantMessage assistantMessage(ModelAnswer.Message message, List<Media> media) {
+    List<MessagePart> flat =
         AssistantMessage.builder()
             .content(message.text())
-            .properties(VALUES.readAll(message.metadata()))
             .toolCalls(
                 message.tools().stream()
                     .map(
@@ -279,44 +304,58 @@ final class RecordedResponses {
                                 each.id(), each.type(), each.name(), each.arguments()))
                     .toList())
             .media(media)
-            .build();
-    return new Generation(
-        subclass instanceof Map<?, ?> state
-            ? MessageSubclasses.read(assistantMessage, state)
-            : assistantMessage,
-        generationMetadata.metadata(details).build());
+            .build()
+            .getParts();
+    StoredMessage stored = StoredMessage.read(message, flat, VALUES);
+    if (stored != null) {
+      return stored;
+    }
+    Map<String, Object> metadata = VALUES.readAll(message.metadata());
+    List<MessagePart> parts = MessageParts.applyLayout(flat, metadata);
+    AssistantMessage base = AssistantMessage.builder().parts(parts).properties(metadata).build();
+    return message.details().get(SUBCLASS) instanceof Map<?, ?> state
+        ? MessageSubclasses.read(base, state)
+        : base;
   }
 
   /** The opposite of {@link #entry}. */
   static Message message(Transcript.Entry entry) {
     ModelAnswer.Message message = entry.message();
-    Map<String, Object> metadata = VALUES.readAll(message.metadata());
     String text = Objects.requireNonNullElse(message.text(), "");
     return switch (MessageType.valueOf(entry.role().toUpperCase(Locale.ROOT))) {
       case ASSISTANT -> generation(message).getOutput();
-      case TOOL ->
-          ToolResponseMessage.builder()
-              .responses(
-                  entry.results().stream()
-                      .map(
-                          each ->
-                              new ToolResponseMessage.ToolResponse(
-                                  each.id(), each.tool(), each.said()))
-                      .toList())
-              .metadata(metadata)
-              .build();
-      case SYSTEM -> SystemMessage.builder().text(text).metadata(metadata).build();
+      case TOOL -> {
+        List<MessagePart> flat =
+            ToolResponseMessage.builder()
+                .responses(
+                    entry.results().stream()
+                        .map(
+                            each ->
+                                new ToolResponseMessage.ToolResponse(
+                                    each.id(), each.tool(), each.said()))
+                        .toList())
+                .build()
+                .getParts();
+        Map<String, Object> metadata = VALUES.readAll(message.metadata());
+        List<MessagePart> parts = MessageParts.applyLayout(flat, metadata);
+        yield ToolResponseMessage.builder().parts(parts).metadata(metadata).build();
+      }
+      case SYSTEM ->
+          SystemMessage.builder().text(text).metadata(VALUES.readAll(message.metadata())).build();
       case USER -> {
         List<Media> media = new ArrayList<>();
         if (VALUES.readAll(message.details()).get(MEDIA) instanceof List<?> all) {
           all.forEach(each -> media.add(media((Map<?, ?>) each)));
         }
-        yield UserMessage.builder().text(text).metadata(metadata).media(media).build();
+        List<MessagePart> flat = UserMessage.builder().text(text).media(media).build().getParts();
+        Map<String, Object> metadata = VALUES.readAll(message.metadata());
+        List<MessagePart> parts = MessageParts.applyLayout(flat, metadata);
+        yield UserMessage.builder().parts(parts).metadata(metadata).build();
       }
     };
   }
 
-  private static Media media(Map<?, ?> parts) {
+  static Media media(Map<?, ?> parts) {
     Media.Builder media =
         Media.builder().mimeType(MimeType.valueOf(String.valueOf(parts.get("type"))));
     if (parts.get("id") instanceof String id) {

@@ -34,6 +34,7 @@ import org.springframework.ai.chat.messages.Message;
  * workflow code has used the conversation.
  */
 @AllowNondeterminism(reason = "workflow code sees only the memory of its run")
+@SuppressWarnings("removal") // ChatMemory
 final class RunChatMemory implements ChatMemory {
   private static final AtomicBoolean WARNED = new AtomicBoolean();
   private static final AtomicBoolean WARNED_OF_COPY = new AtomicBoolean();

@@ -24,6 +24,7 @@ import reactor.core.publisher.Flux;
  * The first advisor in the chain. In a workflow it adapts the tools and rejects nondeterministic
  * advisors. Elsewhere it does nothing.
  */
+@SuppressWarnings("removal") // ChatMemory
 final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
   /** Marks requests from workflow code, which must stay on the workflow's thread. */
   private static final String WORKFLOW_ID_KEY = "raftoral.workflow";

@@ -34,6 +34,7 @@ import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
  * Verifies the table in {@code docs/agents.md}: which advisors of Spring AI work in workflows, need
  * a setting, or are refused.
  */
+@SuppressWarnings("removal") // ChatMemory
 class AdvisorsTest {
   /** Creates an advisor from the workflow's chat memory. */
   @FunctionalInterface

@@ -53,6 +53,7 @@ import org.springframework.ai.vectorstore.VectorStore;
 import org.springframework.ai.vectorstore.filter.Filter;
 
 /** Tests which uses of Spring AI work in workflow code, and which are rejected. */
+@SuppressWarnings("removal") // ChatMemory
 class AgentRulesTest {
   private static final String ASK = "ask";
   private static final String NEXT = "next";

@@ -51,6 +51,7 @@ import org.springframework.util.MimeTypeUtils;
 import reactor.core.publisher.Flux;
 
 /** Tests that content too large for the journal goes to a store and still reaches the provider. */
+@SuppressWarnings("removal") // ChatMemory
 class LargeMediaTest {
   private static final String ID = "talk";
   private static final byte[] IMAGE = random(1, 1_200_000);

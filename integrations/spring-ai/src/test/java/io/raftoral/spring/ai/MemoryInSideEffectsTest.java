@@ -30,6 +30,7 @@ import org.springframework.ai.chat.prompt.Prompt;
 import reactor.core.publisher.Flux;
 
 /** Side effects use the chat client and the memory of their workflow's constructor. */
+@SuppressWarnings("removal") // ChatMemory
 class MemoryInSideEffectsTest {
   private static final String ID = "talk";
 

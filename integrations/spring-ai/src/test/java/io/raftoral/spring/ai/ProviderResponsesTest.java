@@ -343,6 +343,19 @@ class ProviderResponsesTest {
     assertThat(provider.requests.getLast()).contains("two orders", "signed", "c2VjcmV0");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"client", "stream"})
+  void geminiThoughtsAndTextSignaturesAreSentBack(String api) {
+    String answer =
+        gemini(
+            "{'text':'two orders','thought':true},{'text':'ok','thoughtSignature':'c2lnbmVk'}",
+            "STOP",
+            GEMINI_USAGE);
+    provider.respond(api.equals("stream") ? events(answer) : answer);
+    assertThat(run(model("Gemini"), api, 2)).isEqualTo("ok");
+    assertThat(provider.requests.getLast()).contains("two orders", "c2lnbmVk");
+  }
+
   @Test
   void streamedOllamaReasoningIsJoined() {
     provider.respond(

@@ -32,6 +32,7 @@ import org.springframework.ai.tool.annotation.Tool;
  * A conversation that release 0.3.0 recorded still replays and finishes, although its truncated
  * stream would be rejected today.
  */
+@SuppressWarnings("removal") // ChatMemory
 class Release030ConversationTest {
   private static final Path BACKUP = Path.of("src/test/resources/conversation-0.3.0.backup");
   private static final CountDownLatch WAITING = new CountDownLatch(1);

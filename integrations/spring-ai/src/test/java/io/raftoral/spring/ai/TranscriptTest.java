@@ -33,6 +33,7 @@ import org.springframework.util.MimeType;
 import org.springframework.util.MimeTypeUtils;
 
 /** Tests carrying a conversation over to the next run. */
+@SuppressWarnings("removal") // ChatMemory
 class TranscriptTest {
   private static final String ID = "case";
 
@@ -99,7 +100,7 @@ class TranscriptTest {
       cluster.client().handle("t", Integer.class).signal("ask", "question " + i);
       cluster.advance(Duration.ofDays(1));
     }
-    assertThat(talk.result()).as("three questions, three answers, and a thought").isEqualTo(7);
+    assertThat(talk.result()).as("three questions and three answers").isEqualTo(6);
     assertThat(provider.requests()).hasSize(3);
     assertThat(provider.requests().getLast().body().toString())
         .contains("question 1", "I thought", "first", "question 2", "next", "question 3");

@@ -29,6 +29,7 @@ import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.tool.annotation.Tool;
 
 /** The examples of docs/agents.md for Spring AI. */
+@SuppressWarnings("removal") // ChatMemory
 interface AgentsPage {
   record Order(String id, int cents, boolean refunded) {}
 

@@ -15,6 +15,7 @@ import org.springframework.ai.tool.annotation.Tool;
 
 /** An agent that asks a series of questions about a customer's case, with chat memory. */
 @DistributedWorkflow
+@SuppressWarnings("removal") // ChatMemory
 public class Clerk {
   static final int QUESTIONS = 9;
 

@@ -21,6 +21,7 @@ import org.springframework.stereotype.Component;
  * it makes the call, for {@link OtherBeansModelCallsTest}.
  */
 @Component
+@SuppressWarnings("removal") // ChatMemory
 public class Translator {
   static final String QUESTION = "translate";
 
