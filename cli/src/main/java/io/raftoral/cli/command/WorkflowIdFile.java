@@ -21,7 +21,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class WorkflowIdFile {
   private static final int MAX_ID_BYTES = 256;
-  private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}&&[^ ]]|^ | $");
+
+  /** Unicode's default-ignorable letters and marks, and the blank Braille pattern. */
+  private static final String BLANK_GLYPHS =
+      "[\\u034f\\u115f\\u1160\\u17b4\\u17b5\\u180b-\\u180f\\u2800\\u3164\\ufe00-\\ufe0f\\uffa0\\x{e0100}-\\x{e01ef}]";
+
+  private static final Pattern INVISIBLE =
+      Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}&&[^ ]]|^ | $|" + BLANK_GLYPHS);
   private static final Pattern QUOTED = Pattern.compile("[\"“”]|^['‘]|[,;]$");
   private static final Pattern WORD = Pattern.compile("[^ ,;|'#]+");
 
@@ -63,12 +69,14 @@ final class WorkflowIdFile {
       return "is too long for a workflow ID";
     } else if (INVISIBLE.matcher(line).find()) {
       return "has an invisible character, or a space at its start or end";
+    } else if (line.contains("\ufffd")) {
+      return "has U+FFFD in place of a character that an editor could not read";
     } else if (QUOTED.matcher(line).find()) {
       return "has quotes, or ends in a separator";
     }
     for (Normalizer.Form form : List.of(Normalizer.Form.NFC, Normalizer.Form.NFD)) {
       String spelling = Normalizer.normalize(line, form);
-      if (isUnlistedRun.test(spelling)) {
+      if (isValid(spelling) && isUnlistedRun.test(spelling)) {
         return "encodes its accents differently from the ID \"" + spelling + "\"";
       }
     }

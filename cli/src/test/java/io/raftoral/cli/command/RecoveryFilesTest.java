@@ -124,4 +124,35 @@ class RecoveryFilesTest {
     assertThatThrownBy(() -> WorkflowIdFile.read(file("cafe\u0301"), "café"::equals, _ -> {}))
         .hasMessageContainingAll("line 1", "accents");
   }
+
+  @Test
+  void invisibleLettersAndMarksAreRefused() {
+    for (int invisible : new int[] {0x34f, 0x115f, 0x2800, 0x3164, 0xfe0f, 0xffa0, 0xe0100}) {
+      String line = "o-1" + Character.toString(invisible);
+      assertThatThrownBy(() -> WorkflowIdFile.read(file(line), "o-1"::equals, _ -> {}))
+          .as("U+%X", invisible)
+          .hasMessageContainingAll("line 1", "invisible");
+    }
+  }
+
+  @Test
+  void aReplacementCharacterIsRefusedOnlyInAnIdWithoutARun() throws IOException {
+    assertThat(
+            OperationRecords.read(
+                file("shop-1f/w/1/2,Jos\ufffd"), "shop", "1f", keys -> keys.subList(0, 1)))
+        .containsOnlyKeys("shop-1f/w/1/2");
+    Path ids = file("caf\ufffd");
+    assertThat(WorkflowIdFile.read(ids, "caf\ufffd"::equals, _ -> {})).containsExactly("caf\ufffd");
+    assertThatThrownBy(() -> WorkflowIdFile.read(ids, "café"::equals, _ -> {}))
+        .hasMessageContainingAll("line 1", "U+FFFD");
+  }
+
+  @Test
+  void aSpellingThatIsTooLongForAnIdIsNotLookedUp() throws IOException {
+    String id = "é".repeat(100);
+    List<String> lookedUp = new ArrayList<>();
+    assertThat(WorkflowIdFile.read(file(id), each -> !lookedUp.add(each), _ -> {}))
+        .containsExactly(id);
+    assertThat(lookedUp).containsOnly(id);
+  }
 }

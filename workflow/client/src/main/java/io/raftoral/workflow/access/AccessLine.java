@@ -8,6 +8,7 @@ import static io.raftoral.workflow.access.Grant.key;
 import static io.raftoral.workflow.access.Grant.require;
 
 import io.raftoral.workflow.ConfigurationException;
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -157,6 +158,10 @@ record AccessLine(
     } else if (!quoted && kind.equals(GROUP) && DirectoryNames.isFragment(name)) {
       warning =
           "the name matches every LDAP group that has this component; write the full name, such as CN=Ops,OU=Groups,DC=example";
+    } else if (!Normalizer.isNormalized(name, Normalizer.Form.NFC) || name.contains("\ufffd")) {
+      // Normalizing would let the Kelvin sign impersonate a K.
+      warning =
+          "the name has a decomposed or damaged accent, and matches only if the proxy sends the same characters; type the name again";
     } else if (!quoted
         && DirectoryNames.components(name).stream().anyMatch(SUSPECT.asPredicate())) {
       warning =

@@ -22,8 +22,11 @@ public final class AccessPolicy {
 
   private final Map<String, Grant> grants = new HashMap<>();
 
-  /** The keys of the groups that {@linkplain AccessLine#matchesComponent match a component}. */
-  private final Set<String> componentKeys = new HashSet<>();
+  /**
+   * The keys of the groups that {@linkplain AccessLine#matchesComponent match a component}, by
+   * name.
+   */
+  private final Map<String, String> componentKeys = new HashMap<>();
 
   /** The valid lines, by line number. */
   private final Map<Integer, AccessLine> parsed = new TreeMap<>();
@@ -84,7 +87,7 @@ public final class AccessPolicy {
       if (!line.effective()) {
         grants.remove(line.grant().key());
       } else if (line.matchesComponent()) {
-        componentKeys.add(line.grant().key());
+        componentKeys.put(line.grant().caller().user(), line.grant().key());
       }
     }
     collectWarnings();
@@ -126,8 +129,7 @@ public final class AccessPolicy {
     return Stream.concat(
         DirectoryNames.groups(list).stream().flatMap(group -> find(Grant.GROUP, group)),
         DirectoryNames.components(list).stream()
-            .map(component -> Grant.key(Grant.GROUP, component))
-            .filter(componentKeys::contains)
+            .flatMap(component -> Stream.ofNullable(componentKeys.get(component)))
             .flatMap(key -> Stream.ofNullable(grants.get(key))));
   }
 

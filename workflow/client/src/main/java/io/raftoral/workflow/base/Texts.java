@@ -4,6 +4,7 @@ import java.io.CharConversionException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -97,15 +98,18 @@ public final class Texts {
    *     message does not quote the line, which may be secret
    */
   public static String fromUtf8(byte[] bytes) throws CharConversionException {
-    String text = new String(bytes, StandardCharsets.UTF_8);
     int number = 0;
-    for (String line : text.lines().toList()) {
+    // Latin-1 keeps each line's bytes, and only valid UTF-8 is encoded as the same bytes again.
+    for (String raw : new String(bytes, StandardCharsets.ISO_8859_1).lines().toList()) {
       number++;
-      if (line.chars().anyMatch(c -> c == 0 || c == 0xFEFF || c == 0xFFFD)) {
+      byte[] encoded = raw.getBytes(StandardCharsets.ISO_8859_1);
+      String line = new String(encoded, StandardCharsets.UTF_8);
+      if (!Arrays.equals(line.getBytes(StandardCharsets.UTF_8), encoded)
+          || line.chars().anyMatch(c -> c == 0 || c == 0xFEFF)) {
         throw new CharConversionException(
             "line " + number + " is not plain text: save it as UTF-8 without a byte order mark");
       }
     }
-    return text;
+    return new String(bytes, StandardCharsets.UTF_8);
   }
 }

@@ -164,4 +164,24 @@ class AccessFileTest {
           .hasMessageNotContaining(SECRET);
     }
   }
+
+  @Test
+  void aNameThatOnlyLooksLikeTheIntendedOneGetsAWarning() throws IOException {
+    for (String name : List.of("Cafe\u0301", "\"Cafe\u0301\"", "Caf\ufffd")) {
+      AccessFile file = AccessFile.read(write("proxy certificate p\nreader group " + name + "\n"));
+      assertThat(file.policy().user("u", List.of("Café"), "p").roles()).isEmpty();
+      assertThat(file.warnings()).singleElement().asString().contains("line 2", "accent");
+    }
+    assertThat(
+            AccessFile.read(write("# Jos\ufffd\nproxy certificate p\nreader group Café\n"))
+                .warnings())
+        .isEmpty();
+  }
+
+  @Test
+  void aComponentWithAnAtSignMatchesAsWritten() throws IOException {
+    AccessPolicy policy = AccessFile.read(write("reader group CN=ops@Example.com\n")).policy();
+    assertThat(policy.user("u", List.of("CN=ops@Example.com,DC=x"), "p").roles())
+        .containsExactly(AccessRole.READER);
+  }
 }
