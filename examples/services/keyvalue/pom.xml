@@ -10,8 +10,6 @@
 
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
-    <!-- The simulator needs Java 25. -->
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <version.raftoral>0.11.0-SNAPSHOT</version.raftoral>
   </properties>

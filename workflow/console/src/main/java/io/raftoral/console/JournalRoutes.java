@@ -32,7 +32,6 @@ final class JournalRoutes {
   /** How many restarts are followed to find the original start time. */
   private static final int MAX_RESTARTS = 10;
 
-  /** In a page token, precedes the last position that was returned from a partial page. */
   private final RaftoralClient client;
 
   /** Whether the client reads an exported run. */
