@@ -336,7 +336,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     for (int successes = 0; successes < MEMORY_PROBES && !shuttingDown; ) {
       try {
         LockSupport.parkNanos(this, MEMORY_RETRY_NANOS);
-        byte[] unused = new byte[MEMORY_PROBE_BYTES];
+        var _ = new byte[MEMORY_PROBE_BYTES];
         successes++;
       } catch (OutOfMemoryError stillFull) {
         successes = 0;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * the journal, and {@linkplain ResultOffers offers} the result to the thread that waits there.
  */
 record StepCompletion(
-    EngineConfig config, Commands commands, StateReader reader, Request.CompleteStep request) {
+    EngineConfig config, StateReader reader, Request.CompleteStep request) {
 
   CompletableFuture<Answer> execute(Runs runs) {
     String id = request.workflowId();
@@ -78,7 +78,7 @@ record StepCompletion(
             call.timer,
             SuppliedResult.newBuilder()
                 .setRequestId(request.requestId())
-                .setBy(commands.storedRequester(request.by()))
+                .setBy(Commands.storedRequester(request.by()))
                 .setEffect(request.step())
                 .setAt(request.at())
                 .setValue(ByteString.copyFrom(json))
