@@ -224,6 +224,7 @@
                   <exclude>**/target/**</exclude>
                   <exclude>**/node_modules/**</exclude>
                 </excludes>
+                <!-- 2.0 lays out lambdas differently, so upgrading reformats every checked file. -->
                 <googleJavaFormat><version>1.35.0</version></googleJavaFormat>
               </java>
             </configuration>

@@ -16,6 +16,7 @@
     <module.name>io.raftoral.spring.boot.test</module.name>
     <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>
+    <!-- Tests run with the versions that Boot manages, as services do. -->
     <version.spring-boot>4.2.1</version.spring-boot>
     <version.jackson>3.1.9</version.jackson>
   </properties>

@@ -14,6 +14,7 @@
   <description>The one dependency that a Spring Boot service needs to run workflows.</description>
   <properties>
     <module.name>io.raftoral.spring.boot.starter</module.name>
+    <!-- Tests run with the versions that Boot manages, as services do. -->
     <version.spring-boot>4.2.1</version.spring-boot>
     <version.jackson>3.1.9</version.jackson>
   </properties>
