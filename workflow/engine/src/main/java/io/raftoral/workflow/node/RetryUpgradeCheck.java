@@ -107,7 +107,7 @@ final class RetryUpgradeCheck {
         .filter(known -> known.type().equals(type.name()))
         .max(
             Comparator.comparing((TypeVersion known) -> known.version() == type.version())
-                .thenComparing(TypeVersion::version));
+                .thenComparingInt(TypeVersion::version));
   }
 
   /** After a restore under other names, only the former members have announced anything. */

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.export;
 
 import io.raftoral.workflow.HistoryExporter;
-import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.Proposer;
@@ -45,16 +44,13 @@ public final class Exports {
   public record Stats(long lagMs, long exportedRuns) {}
 
   private final Services services;
-  private final ClusterCapabilities capabilities;
   private final Map<String, ExportLoop> loops = new ConcurrentSkipListMap<>();
   private volatile boolean stopped;
 
   public Exports(
       Services services,
-      ClusterCapabilities capabilities,
       Map<String, HistoryExporter> configured) {
     this.services = services;
-    this.capabilities = capabilities;
     configured.forEach(
         (name, exporter) -> loops.put(name, new ExportLoop(services, name, exporter)));
   }

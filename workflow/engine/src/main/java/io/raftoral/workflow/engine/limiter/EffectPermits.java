@@ -6,7 +6,6 @@ import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -79,7 +78,6 @@ public final class EffectPermits implements LingerBuffer.Sender {
   private final EngineRuntime runtime;
   private final Ownership ownership;
   private final GroupClock clock;
-  private final ClusterCapabilities capabilities;
   private final StateReader reader;
   private final Holder self;
   private final TypePauses pauses = new TypePauses();
@@ -141,7 +139,6 @@ public final class EffectPermits implements LingerBuffer.Sender {
       EngineRuntime runtime,
       Ownership ownership,
       GroupClock clock,
-      ClusterCapabilities capabilities,
       StateReader reader,
       LingerBuffer lingerBuffer,
       int busyThreshold) {
@@ -149,7 +146,6 @@ public final class EffectPermits implements LingerBuffer.Sender {
     this.runtime = runtime;
     this.ownership = ownership;
     this.clock = clock;
-    this.capabilities = capabilities;
     this.reader = reader;
     self = ownership.self();
     cache = new PermitCache(runtime, busyThreshold, new CacheCallbacks());

@@ -190,13 +190,9 @@ final class Commands {
               clock.nowMs(),
               new Command.NodeTypes(announce.node(), announce.name(), announce.types()),
               announce.requestId());
-      case Request.CreateSchedule create -> {
-        yield createSchedule(
-            create.schedule(), create.requestId(), create.replace(), create.seen());
-      }
-      case Request.ChangeSchedule change -> {
-        yield changeSchedule(change);
-      }
+      case Request.CreateSchedule create ->
+          createSchedule(create.schedule(), create.requestId(), create.replace(), create.seen());
+      case Request.ChangeSchedule change -> changeSchedule(change);
       case Request.PutQueue put -> {
         // Rejects a name that a run could not use to refer to the queue.
         var _ = QueueEntry.in(put.name());
