@@ -38,7 +38,7 @@ public enum Cause {
   /** A child has ended with a doubt that it has neither reported nor passed on. */
   CHILD_IN_DOUBT(
       "has an unknown outcome, and may take effect after the saga's compensations;"
-          + " find it in the child's history, and check with its service"),
+          + " find it in the child's history, and check with its service. In a new run, the child names the step itself"),
 
   // Stranded, or about to be.
 
