@@ -139,8 +139,11 @@ class SecretsIT {
     Path access =
         Files.writeString(
             directory.resolve("access"),
-            "operator certificate app\n"
-                + "operator token mia operator-0123456789abcdef\nworker token w  worker-0123456789abcdef\n");
+            """
+            operator certificate app
+            operator token mia operator-0123456789abcdef
+            worker token w  worker-0123456789abcdef
+            """);
     PrintStream originalLog = System.err;
     try (DatabaseServer postgres = DatabaseServer.postgres();
         PrintStream log = new PrintStream(directory.resolve("log").toFile(), UTF_8)) {
