@@ -84,12 +84,11 @@ public final class QueuesMeasurement {
       WorkflowEngine engine =
           new WorkflowEngine(config, List.of(ORDER, CHARGE), store, runtime, NodeListener.NONE);
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
-        awaitThat(() -> engine.status().active());
         engine
             .requests()
             .execute(new Request.Announce(1, "n1", engine.views().announcedTypes(), "a"))
             .join();
-        awaitThat(() -> engine.views().format() >= 3);
+        awaitThat(() -> engine.status().active());
         engine
             .requests()
             .execute(

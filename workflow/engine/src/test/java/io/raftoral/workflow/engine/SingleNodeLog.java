@@ -12,6 +12,7 @@ import io.raftoral.raft.membership.ConfState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 
@@ -24,6 +25,7 @@ final class SingleNodeLog implements Group, AutoCloseable {
 
   private final WorkflowEngine engine;
   private final BlockingQueue<byte[]> queue = new LinkedBlockingQueue<>(100_000);
+  private final CompletableFuture<Boolean> elected = new CompletableFuture<>();
   private final Thread thread;
   private final long term;
   private volatile boolean closed;
@@ -37,11 +39,13 @@ final class SingleNodeLog implements Group, AutoCloseable {
     }
     engine.bind(this);
     thread = Thread.ofPlatform().name("apply").start(this::run);
+    elected.join();
   }
 
   private void run() {
     engine.roleChanged(new RoleChange(term, 1, true));
     engine.apply(List.of(new Committed.Commands(engine.applied().index() + 1, term, List.of())));
+    elected.complete(true);
     try {
       while (!closed) {
         List<byte[]> batch = new ArrayList<>();

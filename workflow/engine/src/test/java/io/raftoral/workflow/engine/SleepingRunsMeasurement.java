@@ -8,7 +8,6 @@ import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -64,13 +63,12 @@ public final class SleepingRunsMeasurement {
           new WorkflowEngine(config, List.of(SUBSCRIPTION), store, runtime, NodeListener.NONE);
       long existingRuns = engine.status().openRuns();
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
-        awaitThat(() -> engine.status().active());
         engine
             .requests()
             .execute(
                 new Request.Announce(1, "n1", engine.views().announcedTypes(), "a" + existingRuns))
             .join();
-        awaitThat(() -> engine.views().format() == Format.NEWEST);
+        awaitThat(() -> engine.status().active());
         start(engine, existingRuns, runs);
         System.out.printf(
             "%,d runs started in %.1f s, beside %,d%n", runs, seconds(startNanos), existingRuns);

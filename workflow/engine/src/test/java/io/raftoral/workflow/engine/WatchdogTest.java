@@ -16,7 +16,6 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.lint.LintPolicy;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -61,12 +60,11 @@ class WatchdogTest {
               }
             });
     log = new SingleNodeLog(engine, 1);
-    await().until(() -> engine.status().active());
     engine
         .requests()
         .execute(new Request.Announce(1, "n1", engine.views().announcedTypes(), "a"))
         .join();
-    await().until(() -> engine.views().format() == Format.NEWEST);
+    await().until(() -> engine.status().active());
     var _ =
         engine
             .requests()
