@@ -3,6 +3,7 @@ package io.raftoral.simulation.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowContext;
@@ -39,8 +40,22 @@ class ReceiveOrderTest {
       context.onSignal("add", Integer.class, amount::addAndGet);
     }
     Callable<String> receive = () -> context.receive("approve", String.class);
+    Callable<String> timeout =
+        () -> {
+          context.sleep(Duration.ofDays(1));
+          return "";
+        };
+    Callable<String> never =
+        () -> {
+          context.await(() -> false);
+          return "";
+        };
     switch (form) {
       case "race" -> context.race(List.of(receive, () -> context.receive("reject", String.class)));
+      case "timer" -> context.race(List.of(timeout, receive));
+      case "condition" -> context.race(List.of(receive, never));
+      case "nested loser" ->
+          context.race(List.of(receive, () -> context.race(List.of(timeout, never))));
       case "all" -> context.all(List.of(receive));
       case "nested" -> context.all(List.of(() -> context.any(List.of(receive))));
       default -> context.receive("approve", String.class);
@@ -51,9 +66,13 @@ class ReceiveOrderTest {
 
   /** The owner's death lets the update reach the inbox before the code has resumed. */
   private static Observed changeAfterApproval(String form) {
+    return changeAfterApproval(form, VirtualCluster.of(3));
+  }
+
+  private static Observed changeAfterApproval(String form, SimulatedCluster.Builder builder) {
     var type =
         WorkflowType.of("purchase", 1, String.class, Integer.class, ReceiveOrderTest::approve);
-    try (VirtualCluster cluster = VirtualCluster.of(3).register(type).open()) {
+    try (VirtualCluster cluster = builder.register(type).open()) {
       var run = cluster.start(type, "p", form);
       cluster.advance(Duration.ofMinutes(1));
       run.signal("approve", "");
@@ -69,13 +88,18 @@ class ReceiveOrderTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"guarded", "race", "all", "nested"})
+  @ValueSource(strings = {"guarded", "race", "timer", "condition", "nested loser", "all", "nested"})
   void aValidatorSeesWhatTheCodeDidWithTheSignal(String form) {
-    Observed observed = changeAfterApproval(form);
+    for (int seed = 1; seed <= 8; seed++) {
+      for (Owners owners : List.of(Owners.LEADER, Owners.EVERY_NODE)) {
+        Observed observed =
+            changeAfterApproval(form, VirtualCluster.of(3).seed(seed).owners(owners));
 
-    assertThat(observed.approved()).isEqualTo(2_000);
-    assertThat(observed.refusal()).isInstanceOf(UpdateFailedException.class);
-    assertThat(observed.warnings()).isEmpty();
+        assertThat(observed.approved()).as("seed %d, %s", seed, owners).isEqualTo(2_000);
+        assertThat(observed.refusal()).isInstanceOf(UpdateFailedException.class);
+        assertThat(observed.warnings()).isEmpty();
+      }
+    }
   }
 
   @Test

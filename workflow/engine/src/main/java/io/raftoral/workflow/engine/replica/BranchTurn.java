@@ -271,6 +271,9 @@ public final class BranchTurn {
     if (branch.cancellation().isOwnCancelPending()) {
       cancelChildren(reason);
     }
+    if (waiter != null) {
+      turns.eventOrder().noteIfCancelled(waiter);
+    }
     branch.effects().interruptIfCancelled();
     pollAgain();
   }

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * Decides which event the owner of a cooperative run records first if several are due, as after an
  * outage. Messages come first, in arrival order, and timers fire in the order of their deadlines.
  * Otherwise a timeout could win against the signal that arrived in time. An event does not wait for
- * messages that arrive after it is due. Replay follows the journal, so this order is not part of
- * the format.
+ * messages that arrive after it is due. An update follows the cancellation of a race's losers, so
+ * that its validator sees what the code does with the winner's result. Replay follows the journal,
+ * so this order is not part of the format.
  *
  * <p>An event wakes only the branch that is next, so its cost does not depend on how many wait.
  */
@@ -45,6 +46,9 @@ final class EventOrder {
   /** The postponed branches whose event precedes later messages, in the order of those events. */
   @GuardedByRun private final SequencedSet<BranchTurn> overdue = new LinkedHashSet<>(2);
 
+  /** The waits that a cancellation is about to end, whatever else happens. */
+  @GuardedByRun private final SequencedSet<BranchTurn> losers = new LinkedHashSet<>(2);
+
   @GuardedByRun private final NavigableSet<Waiter> timers = new TreeSet<>(Waiter.BY_DEADLINE);
   @GuardedByRun private long nextSequence;
 
@@ -60,6 +64,13 @@ final class EventOrder {
     /** Whether this is the engine's wait for an empty inbox, whose timer has always been due. */
     boolean drainsInbox() {
       return deadlineMs() == 0;
+    }
+
+    /** False for the waits that may defer a cancellation until messages have been handled. */
+    private boolean endsOnCancel() {
+      return operation instanceof Operation.Wait wait
+          && wait.purpose() != Operation.Purpose.CHILD
+          && !drainsInbox();
     }
 
     /** The signal that ends the wait, or empty. */
@@ -100,7 +111,17 @@ final class EventOrder {
       if (waiter.deadlineMs() != RunHead.NEVER) {
         timers.add(waiter);
       }
+      noteIfCancelled(waiter);
       return waiter;
+    }
+  }
+
+  /** Called by the holder of the turn when a wait begins, or its branch is cancelled. */
+  void noteIfCancelled(Waiter waiter) {
+    if (waiter.endsOnCancel() && waiter.turn.branch().cancellation().isOwnCancelPending()) {
+      try (ShortLock _ = host.hold()) {
+        losers.add(waiter.turn);
+      }
     }
   }
 
@@ -109,6 +130,7 @@ final class EventOrder {
       dispatchers.remove(waiter.turn);
       postponed.remove(waiter.turn);
       overdue.remove(waiter.turn);
+      losers.remove(waiter.turn);
       timers.remove(waiter);
       SequencedMap<BranchTurn, Waiter> queue = receivers.get(waiter.signal());
       if (queue != null) {
@@ -219,6 +241,13 @@ final class EventOrder {
     if (event instanceof Outcome.Received && exclusive != null && !inExclusiveHandler) {
       postpone(waiter);
       return exclusive;
+    }
+    if (event instanceof Outcome.Received received && received.entry().update()) {
+      try (ShortLock _ = host.hold()) {
+        if (exclusive == null && !losers.isEmpty()) {
+          return losers.getFirst();
+        }
+      }
     }
     Predicate<Waiter> competes = other -> !inExclusiveHandler || other.turn.handler() == exclusive;
     Header oldest = oldestMessage(event, competes);
