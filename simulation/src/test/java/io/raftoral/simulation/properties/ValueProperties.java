@@ -143,7 +143,11 @@ class ValueProperties {
     require("the input", input, original);
     context.onUpdate("echo", type, type, argument -> {}, argument -> argument);
     var seen = context.replicated("seen", type, input);
-    seen.set(context.sideEffect("effect", type, call -> original).call());
+    seen.set(
+        context
+            .sideEffect("effect", type, call -> original)
+            .withTimeout(Duration.ofMinutes(1))
+            .call());
     require("the outcome of an effect", seen.get(), original);
     require("a computed value", context.compute("value", type, () -> original), original);
     require(

@@ -136,13 +136,17 @@ final class RestorableCluster implements EngineSetup, Requester {
 
   /** The leader of a new cluster becomes active only after every member's announcement. */
   private void announceAtBootstrap(int node) {
-    await("a leader", () -> control.leader() != 0);
-    if (control.active() != 0) {
-      announce(node);
-      return;
+    while (control.active() == 0) {
+      await("a leader", () -> control.leader() != 0);
+      CompletableFuture<?> response =
+          engine(control.leader()).requests().execute(announcement(node));
+      await("the announcement of node " + node, response::isDone);
+      if (!response.isCompletedExceptionally()) {
+        return;
+      }
+      run(50);
     }
-    CompletableFuture<?> response = engine(control.leader()).requests().execute(announcement(node));
-    await("the announcement of node " + node, response::isDone);
+    announce(node);
   }
 
   /** Lets any node serve reads correctly. Must be repeated after a restart. */

@@ -399,6 +399,7 @@ class QueryFreshnessTest {
   void repeatedQueriesShareOneReplayUntilItExpires() {
     var account = cluster.start(Account::run, "a", 0);
     assertThat(account.query(Account::items)).isEmpty();
+    cluster.session().awaitCatchUp();
     cluster.advance(Duration.ofMillis(100));
     int before = executions.get();
     account.signal(Account::add, "tea");
@@ -430,7 +431,7 @@ class QueryFreshnessTest {
   }
 
   @Test
-  void aNodeReadsLocalStateOnlyIfTheOwnerDoesNotSupportTheRequest() {
+  void aNodeDoesNotReadLocalStateIfTheOwnerRefusesTheRequest() {
     assertThat(cluster.start(Account::run, "a", 7).update(Account::payNow)).isEqualTo(8);
     cluster.session().awaitCatchUp();
     QueryTask task = beginQuery(cluster.ownerOf("a") % 3 + 1);
@@ -439,8 +440,7 @@ class QueryFreshnessTest {
     assertThat(task.timeoutResponse().refusal()).isEqualTo(Answer.Refusal.UNAVAILABLE);
 
     task.onOwnerResponse(new Answer.Refused(Answer.Refusal.BAD_REQUEST, "no such query"));
-    assertThat(task.advance()).isEqualTo(QueryTask.Step.READY);
-    assertThat(((Answer.Answered) task.execute()).json()).asString().isEqualTo("8");
+    assertThat(task.advance()).isEqualTo(QueryTask.Step.ASK_OWNER);
   }
 
   private QueryTask beginQuery(int node) {

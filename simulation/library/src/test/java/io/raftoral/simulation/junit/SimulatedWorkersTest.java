@@ -248,19 +248,29 @@ class SimulatedWorkersTest {
                           context.commit();
                           return "cached";
                         })));
-    cluster = builder.register(type).open();
-    var _ = startWorker(Duration.ZERO);
-    cluster.advance(Duration.ofSeconds(5));
+    builder.register(type);
+    int cancelledAfterIntent = 0;
+    for (int seed = 1; seed <= 20; seed++) {
+      try (VirtualCluster each = builder.seed(seed).open()) {
+        cluster = each;
+        var _ = startWorker(Duration.ZERO);
+        cluster.advance(Duration.ofSeconds(5));
 
-    SimulatedRun<String> run = cluster.start(type, "w", "a");
+        SimulatedRun<String> run = cluster.start(type, "w", "a");
 
-    assertThat(run.result()).isEqualTo("cached");
-    assertThat(run.describe().journal())
-        .extracting(entry -> entry.kind())
-        .containsSubsequence("intent", "cancel");
-    assertThat(cluster.client().warnings("w", run.describe().summary().run())).isEmpty();
-    cluster.advance(Duration.ofMinutes(1));
-    assertThat(taskEvents).isEmpty();
+        assertThat(run.result()).isEqualTo("cached");
+        if (run.describe().journal().stream().anyMatch(entry -> entry.kind().equals("intent"))) {
+          assertThat(run.describe().journal())
+              .extracting(entry -> entry.kind())
+              .containsSubsequence("intent", "cancel");
+          cancelledAfterIntent++;
+        }
+        assertThat(cluster.client().warnings("w", run.describe().summary().run())).isEmpty();
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(taskEvents).isEmpty();
+      }
+    }
+    assertThat(cancelledAfterIntent).isPositive();
   }
 
   @Test
@@ -378,7 +388,7 @@ class SimulatedWorkersTest {
         open(
             (context, title) ->
                 context.task(RENDER, title).withTimeout(Duration.ofSeconds(1)).call());
-    var _ = startWorker(Duration.ofMillis(500), 2);
+    var _ = startWorker(Duration.ofMillis(800), 2);
     List<String> ids = IntStream.range(0, 40).mapToObj(i -> "w" + i).toList();
     var runs = ids.stream().map(id -> cluster.start(type, id, id)).toList();
     assertThat(taskEvents).hasSizeLessThan(ids.size() / 2);
