@@ -202,7 +202,9 @@ final class EventOrder {
         && overdue.getFirst().lastMessageBeforeEvent() < oldest.sequence()) {
       overdue.removeFirst().pollAgain();
     }
-    if (oldest.sequence() <= host.lastVisibleSignal()) {
+    // A loser wakes the branches that follow it.
+    boolean followsLoser = oldest.update() && exclusive == null && !losers.isEmpty();
+    if (!followsLoser && oldest.sequence() <= host.lastVisibleSignal()) {
       Objects.requireNonNull(listener(oldest, competes)).pollAgain();
     }
   }
