@@ -34,4 +34,9 @@ public final class Format {
   public static final int EXECUTABLE = TENTH;
 
   private Format() {}
+
+  /** Whether a group has left the format in which a new cluster starts. */
+  public static boolean hasBeenRaised(int format) {
+    return format > FIRST;
+  }
 }
