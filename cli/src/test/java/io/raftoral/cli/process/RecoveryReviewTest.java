@@ -113,7 +113,7 @@ class RecoveryReviewTest {
           .containsExactly("a", "b", "c", "paid a", "paid b", "paid c");
     }
     assertThat(service.ledger().get("it's done")).containsExactly("a", "b", "paid a", "paid b");
-    assertThat(client.recovery().heldIds()).containsExactly("added", "added");
+    assertThat(client.recovery().heldIds()).containsExactly("added");
     assertThatThrownBy(
             () -> ((ProtocolRecovery) client.recovery()).discardMessages("untouched", List.of("1")))
         .hasMessageContaining("may already be running");
