@@ -44,7 +44,8 @@ public class Cart {
     } catch (Till.ClosedException e) {
       receipt += ", " + e.getMessage();
     }
-    // Only the runs of release 0.1.0, whose code lacked these steps, have this input and no headers.
+    // Only the runs of release 0.1.0, whose code lacked these steps, have this input and no
+    // headers.
     if (!customer.equals("Ada") || !Workflow.headers().isEmpty()) {
       try {
         decline();

@@ -47,9 +47,7 @@ public final class Exports {
   private final Map<String, ExportLoop> loops = new ConcurrentSkipListMap<>();
   private volatile boolean stopped;
 
-  public Exports(
-      Services services,
-      Map<String, HistoryExporter> configured) {
+  public Exports(Services services, Map<String, HistoryExporter> configured) {
     this.services = services;
     configured.forEach(
         (name, exporter) -> loops.put(name, new ExportLoop(services, name, exporter)));

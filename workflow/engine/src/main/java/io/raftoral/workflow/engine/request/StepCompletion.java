@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Executes one attempt of a request that completes a step, on the run's owner. It finds the call in
  * the journal, and {@linkplain ResultOffers offers} the result to the thread that waits there.
  */
-record StepCompletion(
-    EngineConfig config, StateReader reader, Request.CompleteStep request) {
+record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteStep request) {
 
   CompletableFuture<Answer> execute(Runs runs) {
     String id = request.workflowId();
