@@ -210,7 +210,12 @@ final class TaskRoutes {
             },
             Thread.ofVirtual().name("raftoral-http-take")::start);
     try {
-      return taken.get();
+      List<Tasks.Execution> executions = taken.get();
+      if (Thread.interrupted()) {
+        // get() prefers a result to an interrupt.
+        throw new InterruptedException();
+      }
+      return executions;
     } catch (InterruptedException disconnected) {
       connected.set(false);
       var _ =

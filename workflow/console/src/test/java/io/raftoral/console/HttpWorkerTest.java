@@ -588,6 +588,8 @@ class HttpWorkerTest {
       assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
           .doesNotContain("input");
     }
+    // The server cancels the poll after closing its socket, but before it reads another request.
+    assertThat(list("abandoned").get("demand").asInt()).isZero();
     start("abandoned");
     await().until(() -> list("abandoned").get("demand").asInt() == 1);
     assertThat(take("abandoned").get("attempt").asInt()).isEqualTo(1);
