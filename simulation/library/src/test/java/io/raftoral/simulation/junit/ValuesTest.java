@@ -13,8 +13,11 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -222,6 +225,28 @@ class ValuesTest {
   }
 
   /** Clients of release 0.1.0 match enum constants by their toString() values. */
+  @Test
+  void aMessageWithoutADeclaredTypeMayBeALinkedMapOrSet() {
+    WorkflowType<String, String> type =
+        type(
+            String.class,
+            String.class,
+            (context, _) ->
+                context.receive("map", new TypeRef<Map<String, Integer>>() {}).get("z")
+                    + " of "
+                    + context.receive("set", new TypeRef<Set<String>>() {}).size());
+    Map<String, Integer> map = new LinkedHashMap<>();
+    map.put("z", 1);
+    map.put("a", 2);
+    try (SimulatedCluster cluster = cluster(type)) {
+      var run = cluster.start(type, "a", "x");
+      cluster.client().handle("a").signal("map", map);
+      cluster.client().handle("a").signal("set", new LinkedHashSet<>(map.keySet()));
+
+      assertThat(run.result()).isEqualTo("1 of 2");
+    }
+  }
+
   @Test
   void aQueriedEnumIsItsNameAndNotItsString() {
     WorkflowType<String, String> type =

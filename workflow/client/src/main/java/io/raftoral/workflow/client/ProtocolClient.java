@@ -70,9 +70,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -1237,9 +1240,14 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   private static String json(Payloads codec, String what, @Nullable Object value) {
     Class<?> type =
-        value == null
-            ? Void.class
-            : value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
+        switch (value) {
+          case null -> Void.class;
+          case Enum<?> constant -> constant.getDeclaringClass();
+          // Only a declaration makes the insertion order part of a value.
+          case Map<?, ?> map when map.getClass() == LinkedHashMap.class -> Map.class;
+          case Set<?> set when set.getClass() == LinkedHashSet.class -> Set.class;
+          default -> value.getClass();
+        };
     return Payloads.text(codec.encode(what, type, value));
   }
 
