@@ -65,7 +65,7 @@ class ClientServiceIT {
       assertThat(worker.code).as(worker.text).isZero();
       assertThat(worker.text)
           .contains(
-              "task: desk in attempt 2 ",
+              "task: desk in attempt 2",
               "remark: 5",
               "watched: APPROVED by Bob",
               "status: WAITS",
