@@ -66,6 +66,11 @@ final class JournalCursor {
   /** The position that decides this branch's join or an enclosing one; 0 if before its start. */
   private long lostAt = NEVER;
 
+  /** The journal's length when the code last resumed after a wait. */
+  private long resumedAt = NEVER;
+
+  private long hashAtResumption;
+
   JournalCursor(Journals journals, String label, long observedHash, long latestMs) {
     this.journals = journals;
     this.label = label;
@@ -87,6 +92,14 @@ final class JournalCursor {
   }
 
   HistoryEntry take(String kind) {
+    if (!next().kind().equals(kind) && resumedAt == length()) {
+      resumedAt = NEVER;
+      if (Journals.STOPS.contains(kindAfterMessages())) {
+        // The run was stopped before the timer that would have marked these messages as overtaking.
+        observedHash = hashAtResumption;
+        handleInbox();
+      }
+    }
     HistoryEntry entry = next();
     require(
         entry.kind().equals(kind),
@@ -257,6 +270,8 @@ final class JournalCursor {
     // The run cannot end here if such a wait is ahead.
     if (updateWaitsAhead == 0) {
       var _ = handleOvertakingMessages();
+      resumedAt = length();
+      hashAtResumption = observedHash;
     }
   }
 
@@ -293,20 +308,24 @@ final class JournalCursor {
    * a timer that was never set.
    */
   private boolean handleOvertakingMessages() {
-    boolean overtaken =
-        handles()
-            && journals.remaining(label).stream()
-                .dropWhile(
-                    each ->
-                        List.of("signal", "update", "assign", "answer", "branch-end")
-                                .contains(each.kind())
-                            && !isReceived(each))
-                .limit(1)
-                .anyMatch(each -> each.kind().equals("timer-fired"));
+    boolean overtaken = kindAfterMessages().equals("timer-fired");
     if (overtaken) {
       handleInbox();
     }
     return overtaken;
+  }
+
+  /** Returns the kind of the entry after those of this branch's handlers, or an empty string. */
+  private String kindAfterMessages() {
+    if (!handles()) {
+      return "";
+    }
+    List<String> ofHandlers = List.of("signal", "update", "assign", "answer", "branch-end");
+    return journals.remaining(label).stream()
+        .dropWhile(each -> ofHandlers.contains(each.kind()) && !isReceived(each))
+        .map(HistoryEntry::kind)
+        .findFirst()
+        .orElse("");
   }
 
   /** Replays the handlers that run after the program has returned. */
