@@ -1,6 +1,7 @@
 package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.NodeBuilder;
@@ -118,8 +119,14 @@ class DataCompatibilityTest {
   void anOldBackupIsHeldAndThenFinishesWithTheSameResults(Release release) throws IOException {
     extractPayloads(release);
     builder().restoreAndHold(release.fixture("state.backup"));
+    NodeBuilder builder = builder();
+    if (!release.isAtLeast("0.5.0")) {
+      // The restored state does not say which types the cluster had, so newer ones are checked too.
+      assertThatThrownBy(builder()::start).hasMessageContaining("state retry on Purchase.charge");
+      builder = builder(WorkflowType::withDefaultRetriesAccepted);
+    }
 
-    try (RaftoralNode node = builder().start()) {
+    try (RaftoralNode node = builder.start()) {
       assertThat(node.client().recovery().status().allHeld()).isTrue();
       node.client().recovery().resumeExcept(List.of());
       assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
