@@ -65,31 +65,37 @@ final class NodeReporter {
    *     its promotion
    */
   void start(boolean joined) {
-    if (retryCheck.knowsAllTypes()) {
-      announce(0);
-    } else {
-      announceAfterCatchingUp(0);
-    }
     engine.setDivergenceReporter(new DivergenceReporter(server::sendToLeader, threads)::enqueue);
+    if (retryCheck.knowsAllTypes()) {
+      takePart(joined);
+    } else {
+      checkAfterCatchingUp(joined, 0);
+    }
+  }
+
+  /** Repeats the check of the node's startup, which had an empty or an outdated state. */
+  private void checkAfterCatchingUp(boolean joined, int retries) {
+    Futures.whenDone(
+        engine.readBarrier().thenRunAsync(retryCheck::enforce, threads.workers()),
+        _ -> takePart(joined),
+        failure -> {
+          if (failure instanceof ConfigurationException) {
+            group.fail("its workflow types were refused", failure);
+          } else {
+            threads.schedule(
+                Deadline.pauseMs(retries), () -> checkAfterCatchingUp(joined, retries + 1));
+          }
+        });
+  }
+
+  /** Follows the check, because a voter that fails it could cost the cluster its quorum. */
+  private void takePart(boolean joined) {
+    announce(0);
     if (joined) {
       new LearnerPromotion(
               self, new EngineMembership(engine), threads::schedule, this::requestPromotion)
           .start();
     }
-  }
-
-  /** Repeats the check of the node's startup, which had an empty or an outdated state. */
-  private void announceAfterCatchingUp(int retries) {
-    Futures.whenDone(
-        engine.readBarrier().thenRunAsync(retryCheck::enforce, threads.workers()),
-        _ -> announce(0),
-        failure -> {
-          if (failure instanceof ConfigurationException) {
-            group.fail("its workflow types were refused", failure);
-          } else {
-            threads.schedule(Deadline.pauseMs(retries), () -> announceAfterCatchingUp(retries + 1));
-          }
-        });
   }
 
   /**

@@ -156,7 +156,7 @@ class StoredTypeUpgradeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"leader", "every-node"})
-  void aJoiningNodeStopsOnceItHasCaughtUp(String owners) {
+  void aJoiningNodeStopsBeforeItBecomesAVoter(String owners) {
     String address = "127.0.0.1:" + FreePorts.next();
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     try (TestCluster cluster = new TestCluster(directory, 1, STORED)) {
@@ -181,8 +181,9 @@ class StoredTypeUpgradeTest {
               .start()) {
         await().atMost(TestCluster.MAX_WAIT).until(failure::isDone);
         assertThat(failure.resultNow()).hasMessageContaining("state retry on");
-        assertThat(editionOfNewRun(client, "later")).isEqualTo(2);
       }
+      // This needs a quorum, which n1 alone has only while n2 does not vote.
+      assertThat(editionOfNewRun(client, "later")).isEqualTo(2);
     }
   }
 
