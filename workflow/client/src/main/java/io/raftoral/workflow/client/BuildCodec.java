@@ -2,7 +2,6 @@ package io.raftoral.workflow.client;
 
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.workflow.BuildStatus;
-import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 
@@ -72,39 +71,6 @@ final class BuildCodec {
         in.getRunsList().stream()
             .map(
                 run -> new Request.ReplayRuns.Run(run.getSlot(), run.getNumber(), run.getSubject()))
-            .toList());
-  }
-
-  static ClientProto.Replayed encode(Answer.Replayed response) {
-    return ClientProto.Replayed.newBuilder()
-        .setGated(response.gated())
-        .setAccepted(response.accepted())
-        .addAllReplayed(response.replayed())
-        .addAllFailed(response.failed())
-        .addAllFrontiers(
-            response.frontiers().stream()
-                .map(
-                    each ->
-                        ClientProto.Replayed.Frontier.newBuilder()
-                            .setRun(each.run())
-                            .setPositions(each.positions())
-                            .setRank(each.rank())
-                            .build())
-                .toList())
-        .build();
-  }
-
-  static Answer.Replayed decode(ClientProto.Replayed in) {
-    return new Answer.Replayed(
-        in.getGated(),
-        in.getAccepted(),
-        in.getReplayedList(),
-        in.getFailedList(),
-        in.getFrontiersList().stream()
-            .map(
-                each ->
-                    new Answer.Replayed.Frontier(
-                        each.getRun(), each.getPositions(), each.getRank()))
             .toList());
   }
 }

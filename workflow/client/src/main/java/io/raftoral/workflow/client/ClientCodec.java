@@ -614,7 +614,7 @@ public final class ClientCodec {
       case Answer.EndedWaits ended -> out.setEndedWaits(WaitCodec.encode(ended));
       case Answer.ExtensionAge age -> out.setExtensionAgeMs(age.ageMs());
       case Answer.Probed probed -> out.setProbed(probed.report());
-      case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
+      case Answer.Replayed replayed -> out.setReplayed(replayed.report());
       case Answer.BundleReceipt receipt ->
           out.setTaken(
               ClientProto.Taken.newBuilder()
@@ -682,7 +682,7 @@ public final class ClientCodec {
           case ENDED_WAITS -> WaitCodec.decode(in.getEndedWaits());
           case EXTENSION_AGE_MS -> new Answer.ExtensionAge(in.getExtensionAgeMs());
           case PROBED -> new Answer.Probed(in.getProbed());
-          case REPLAYED -> BuildCodec.decode(in.getReplayed());
+          case REPLAYED -> new Answer.Replayed(in.getReplayed());
           case TAKEN ->
               new Answer.BundleReceipt(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
           case BODY_NOT_SET ->

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.wire;
 
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.ClientProto.FailingGroups;
 import io.raftoral.proto.v1.ClientProto.HealthReport;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
@@ -430,26 +431,8 @@ public sealed interface Answer {
    */
   record BundleReceipt(List<Long> indexes, String refusal) implements Answer {}
 
-  /**
-   * Answers {@link Request.ReplayRuns} with run numbers. A run in neither list must be requested
-   * again. If such a run has a {@link Frontier}, its replay waits for the payload store.
-   *
-   * @param gated whether the responding node takes no work; it then replays nothing
-   * @param accepted whether an operator has accepted its build
-   */
-  record Replayed(
-      boolean gated,
-      boolean accepted,
-      List<Long> replayed,
-      List<Long> failed,
-      List<Frontier> frontiers)
-      implements Answer {
-    /**
-     * Summarizes the next action of a run's code after it has replayed {@code positions} journal
-     * entries. An action with a higher {@code rank} has more serious consequences.
-     */
-    public record Frontier(long run, long positions, int rank) {}
-  }
+  /** Answers {@link Request.ReplayRuns}. */
+  record Replayed(ClientProto.Replayed report) implements Answer {}
 
   /** Answers {@link Request.Probe}. */
   record Probed(HealthReport report) implements Answer {}

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.deploy;
 
+import io.raftoral.proto.v1.ClientProto.Replayed;
 import io.raftoral.workflow.engine.owners.PeerChannel;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
@@ -30,7 +31,7 @@ final class Peer {
    * For each run, what the peer's code does after the last journal entry. Release 0.4.0 does not
    * report this.
    */
-  private final Map<Long, Answer.Replayed.Frontier> frontiers = new HashMap<>();
+  private final Map<Long, Replayed.Frontier> frontiers = new HashMap<>();
 
   private @Nullable CompletableFuture<Answer> request;
   private State state = State.UNKNOWN;
@@ -80,13 +81,13 @@ final class Peer {
   }
 
   private void onResponse(Answer response) {
-    if (response instanceof Answer.Replayed replayed && !replayed.gated()) {
+    if (response instanceof Answer.Replayed(Replayed report) && !report.getGated()) {
       state = State.UNGATED;
-      accepted = replayed.accepted();
+      accepted = report.getAccepted();
       unconfirmedMs = 0;
-      replayed.replayed().forEach(run -> results.put(run, true));
-      replayed.failed().forEach(run -> results.put(run, false));
-      replayed.frontiers().forEach(frontier -> frontiers.put(frontier.run(), frontier));
+      report.getReplayedList().forEach(run -> results.put(run, true));
+      report.getFailedList().forEach(run -> results.put(run, false));
+      report.getFrontiersList().forEach(frontier -> frontiers.put(frontier.getRun(), frontier));
     } else if (response instanceof Answer.Replayed) {
       // Two nodes can gate each other at the same moment. If both then opened their gates at
       // once, they would gate each other again, so the node with the lower ID opens first.
@@ -107,13 +108,13 @@ final class Peer {
    * entries, for example wait where this node's code throws.
    */
   boolean vouchesFor(BlockedRuns.Entry entry) {
-    Answer.Replayed.Frontier peerFrontier = frontiers.get(entry.run);
+    Replayed.Frontier peerFrontier = frontiers.get(entry.run);
     return isWitness()
         && results.getOrDefault(entry.run, false)
         && (entry.frontier == null
             || peerFrontier != null
-                && peerFrontier.positions() == entry.frontier.positions()
-                && peerFrontier.rank() < entry.frontier.kind().rank());
+                && peerFrontier.getPositions() == entry.frontier.positions()
+                && peerFrontier.getRank() < entry.frontier.kind().rank());
   }
 
   /** Whether the peer cannot report on a run until the payload store is available. */

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.deploy;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.ReplayCheck;
@@ -307,7 +308,7 @@ public final class ReplayGate {
           Answer.Refusal.UNAVAILABLE, "node " + config.node() + " is still catching up");
     }
     return status.gated() || node.isSafeMode()
-        ? new Answer.Replayed(true, false, List.of(), List.of(), List.of())
+        ? new Answer.Replayed(ClientProto.Replayed.newBuilder().setGated(true).build())
         : witness.serve(request, accepted, replays.hasSlowDownload());
   }
 

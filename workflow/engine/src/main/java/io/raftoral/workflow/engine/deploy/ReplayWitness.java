@@ -1,13 +1,12 @@
 package io.raftoral.workflow.engine.deploy;
 
+import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,9 +40,7 @@ final class ReplayWitness {
   }
 
   Answer.Replayed serve(Request.ReplayRuns request, boolean accepted, boolean storeHangs) {
-    List<Long> replayed = new ArrayList<>();
-    List<Long> failed = new ArrayList<>();
-    List<Answer.Replayed.Frontier> frontiers = new ArrayList<>();
+    ClientProto.Replayed.Builder report = ClientProto.Replayed.newBuilder().setAccepted(accepted);
     for (Request.ReplayRuns.Run run : request.runs()) {
       Key key = new Key(request.holder().node(), run);
       CompletableFuture<ReplayResult> result = results.get(key);
@@ -55,21 +52,23 @@ final class ReplayWitness {
           : completedResult instanceof ReplayResult.Postponed) {
         // A frontier without a result tells the peer that this node waits for the payload store.
         // A postponed replay is repeated when its result expires.
-        frontiers.add(new Answer.Replayed.Frontier(run.number(), 0, 0));
+        report.addFrontiersBuilder().setRun(run.number());
       } else if (completedResult != null) {
         results.remove(key);
         if (completedResult instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)
             && frontier.kind() != ReplayGuard.Frontier.Kind.SUSPENDS) {
-          replayed.add(run.number());
-          frontiers.add(
-              new Answer.Replayed.Frontier(
-                  run.number(), frontier.positions(), frontier.kind().rank()));
+          report.addReplayed(run.number());
+          report
+              .addFrontiersBuilder()
+              .setRun(run.number())
+              .setPositions(frontier.positions())
+              .setRank(frontier.kind().rank());
         } else {
-          failed.add(run.number());
+          report.addFailed(run.number());
         }
       }
     }
-    return new Answer.Replayed(false, accepted, replayed, failed, frontiers);
+    return new Answer.Replayed(report.build());
   }
 
   private void start(Key key) {
