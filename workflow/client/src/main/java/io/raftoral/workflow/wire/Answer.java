@@ -176,17 +176,8 @@ public sealed interface Answer {
    * @param resultJson not to be changed
    * @param resultType the name of the result type that the node has registered; empty if unknown
    */
-  record Completed(byte[] resultJson, boolean rejectsRenames, String resultType) implements Answer {
-    /** A result whose type is unknown. */
-    public Completed(byte[] resultJson, boolean rejectsRenames) {
-      this(resultJson, rejectsRenames, "");
-    }
-
-    /** The result of a run from before format 5, in which a renamed property reads as absent. */
-    public Completed(byte[] resultJson) {
-      this(resultJson, false);
-    }
-  }
+  record Completed(byte[] resultJson, boolean rejectsRenames, String resultType)
+      implements Answer {}
 
   /**
    * A run has ended without a result or, if the status is null, an update has failed.
@@ -199,11 +190,6 @@ public sealed interface Answer {
       String failureMessage,
       Result.@Nullable Failure failure)
       implements Answer {
-    /** A failure whose causes are not known. */
-    public Failed(@Nullable RunStatus status, String failureType, String failureMessage) {
-      this(status, failureType, failureMessage, null);
-    }
-
     /** Converts a recorded failure. */
     public static Failed of(@Nullable RunStatus status, Result.Failure failure) {
       boolean plain = failure.origin().equals(Result.Origin.UNKNOWN);
@@ -233,14 +219,9 @@ public sealed interface Answer {
   record Described(
       RunDescription description, boolean cooperative, int edition, List<RunWarning> warnings)
       implements Answer {
-    /** Describes a run whose branches are not scheduled cooperatively. */
+    /** Describes a run of edition 1 without warnings or cooperative scheduling. */
     public Described(RunDescription description) {
-      this(description, false);
-    }
-
-    /** Describes a run of edition 1 without warnings. */
-    public Described(RunDescription description, boolean cooperative) {
-      this(description, cooperative, 1, List.of());
+      this(description, false, 1, List.of());
     }
 
     public Described withDescription(RunDescription changed) {
@@ -264,16 +245,6 @@ public sealed interface Answer {
   record History(
       HistoryPage page, Map<String, String> workers, Map<String, RestartFacts> restartFacts)
       implements Answer, HistoryDetails, HistoryFacts {
-    /** Creates a page without failures or compensations. */
-    public History(HistoryPage page, Map<String, String> workers) {
-      this(page, workers, Map.of());
-    }
-
-    /** Creates a page without tasks. */
-    public History(HistoryPage page) {
-      this(page, Map.of());
-    }
-
     /** Returns an entry's key in {@link #workers}. */
     public static String key(HistoryEntry entry) {
       return entry.branch() + entry.position();
@@ -437,12 +408,11 @@ public sealed interface Answer {
   /** Answers {@link Request.Probe}. */
   record Probed(HealthReport report) implements Answer {}
 
-  /** Answers {@link Request.AskNode}. */
+  /**
+   * Answers {@link Request.AskNode}.
+   *
+   * @param accessDigest the digest of the access file, which only members receive
+   */
   record Node(NodeStatus status, String accessDigest, List<ImpairedNode> impaired)
-      implements Answer {
-    /** Creates a response without the digest of an access file, which only members receive. */
-    public Node(NodeStatus status) {
-      this(status, "", List.of());
-    }
-  }
+      implements Answer {}
 }

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.wire;
 
-import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
@@ -111,12 +110,6 @@ public sealed interface Request {
         boolean strict,
         @Nullable QueueEntry queue) {
       this(start, requestId, reuse, signal, signalJson, strict, queue, false);
-    }
-
-    /** Creates a start without strict decoding or a queue. */
-    public StartAgain(
-        Start start, String requestId, IdReuse reuse, String signal, byte[] signalJson) {
-      this(start, requestId, reuse, signal, signalJson, false, null);
     }
 
     /** Returns a copy that delivers an update. */
@@ -308,18 +301,7 @@ public sealed interface Request {
       long appliedIndex,
       BitSet longRunning,
       List<Long> gone)
-      implements OfOwner {
-    /** A request as release 0.3.0 sends it. */
-    public AskPermit(
-        Holder holder,
-        boolean leaving,
-        boolean closing,
-        boolean busy,
-        boolean urgent,
-        long appliedIndex) {
-      this(holder, leaving, closing, busy, urgent, appliedIndex, new BitSet(), List.of());
-    }
-  }
+      implements OfOwner {}
 
   /**
    * A request to a voter in its role as a witness, which confirms and remembers extensions of owner
@@ -816,11 +798,7 @@ public sealed interface Request {
       /** Removes pending messages. The IDs are a held workflow, and then their request IDs. */
       DISCARD_MESSAGES,
       /** Like {@link #DISCARD_MESSAGES}, but moves them to the end of the inbox, in this order. */
-      REQUEUE_MESSAGES;
-
-      public boolean editsInbox() {
-        return this == DISCARD_MESSAGES || this == REQUEUE_MESSAGES;
-      }
+      REQUEUE_MESSAGES
     }
 
     @Override
@@ -1012,12 +990,7 @@ public sealed interface Request {
    *
    * @param limit the maximum number of entries
    */
-  record History(String workflowId, String pageToken, int limit) implements Read {
-    /** Requests a full page. */
-    public History(String workflowId, String pageToken) {
-      this(workflowId, pageToken, HistoryPage.MAX_PAGE_SIZE);
-    }
-  }
+  record History(String workflowId, String pageToken, int limit) implements Read {}
 
   /**
    * Collects the state of a run's replicas from all nodes. It first applies {@code decision} to
@@ -1068,12 +1041,7 @@ public sealed interface Request {
    *
    * @param brief whether to omit the state digests, which are slow to compute
    */
-  record AskCluster(boolean brief) implements Request {
-    /** Requests each status with a digest of the node's state. */
-    public AskCluster() {
-      this(false);
-    }
-  }
+  record AskCluster(boolean brief) implements Request {}
 
   /**
    * Requests the status of the receiving node.

@@ -202,7 +202,7 @@ class ClientCodecTest {
                 .withNewest()
                 .withChanged("sms")
                 .withUnchanged("mail")),
-        new Request.History("id", "00ff"),
+        new Request.History("id", "00ff", HistoryPage.MAX_PAGE_SIZE),
         new Request.History("id", "", 7),
         new Request.Replicas("id", Decision.NONE, true),
         new Request.Replicas("id", Decision.NONE),
@@ -242,7 +242,7 @@ class ClientCodecTest {
         new Request.ChangeMember(Request.ChangeMember.Kind.REMOVE, "n4", "", false),
         new Request.AskMembers(true),
         new Request.AskMembers(false),
-        new Request.AskCluster(),
+        new Request.AskCluster(false),
         new Request.AskCluster(true),
         new Request.AskNode(),
         new Request.AskNode(true),
@@ -279,7 +279,13 @@ class ClientCodecTest {
             delayMs);
     Request.StartAgain again =
         new Request.StartAgain(
-            start, "r", IdReuse.IF_FAILED, "pay", "7".getBytes(StandardCharsets.UTF_8));
+            start,
+            "r",
+            IdReuse.IF_FAILED,
+            "pay",
+            "7".getBytes(StandardCharsets.UTF_8),
+            false,
+            null);
 
     ClientCodec.Call call =
         ClientCodec.decodeCall(ClientCodec.encode(new ClientCodec.Call(again, false)));
@@ -389,7 +395,7 @@ class ClientCodecTest {
             0, List.of(), List.of(), "", null, List.of());
     return Stream.of(
         new Answer.Started(1L << 40),
-        new Answer.Failed(RunStatus.FAILED, "java.lang.IllegalStateException", "no"),
+        new Answer.Failed(RunStatus.FAILED, "java.lang.IllegalStateException", "no", null),
         Answer.Failed.of(RunStatus.FAILED, FAILURE),
         new Answer.StillRunning(),
         new Answer.Described(full),
@@ -401,7 +407,9 @@ class ClientCodecTest {
                 List.of(
                     new HistoryEntry(
                         "3.1.", 2, Instant.ofEpochMilli(9), "now", "n", "v", 4, "", "")),
-                "aa")),
+                "aa"),
+            Map.of(),
+            Map.of()),
         new Answer.Replicas(
             List.of(
                 new RunReplica("n1", RunReplica.State.ASLEEP, null, List.of(), 0),
@@ -445,7 +453,7 @@ class ClientCodecTest {
             Map.of("n1", 1L, "n2", 2L),
             "backup-1"),
         new Answer.Cluster(new ClusterStatus("c", List.of(NODE, UNREACHABLE_NODE), "9f3c")),
-        new Answer.Node(NODE));
+        new Answer.Node(NODE, "", List.of()));
   }
 
   @ParameterizedTest

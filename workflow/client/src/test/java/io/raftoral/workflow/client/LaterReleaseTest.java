@@ -82,7 +82,7 @@ class LaterReleaseTest {
             .setFailureMessage("expired");
 
     assertThat(decode(ClientProto.Answer.newBuilder().setEnded(ended), Answer.Failed.class))
-        .isEqualTo(new Answer.Failed(null, "", "expired"));
+        .isEqualTo(new Answer.Failed(null, "", "expired", null));
   }
 
   @Test

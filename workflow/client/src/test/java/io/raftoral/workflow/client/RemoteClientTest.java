@@ -84,7 +84,7 @@ class RemoteClientTest {
   }
 
   private static Answer completed(String json) {
-    return new Answer.Completed(json.getBytes(StandardCharsets.UTF_8));
+    return new Answer.Completed(json.getBytes(StandardCharsets.UTF_8), false, "");
   }
 
   @Test
@@ -331,7 +331,7 @@ class RemoteClientTest {
   @Test
   void failedRunsAndUnknownRunsAreToldApart() {
     node(A)
-        .thenAnswer(new Answer.Failed(RunStatus.FAILED, "shop.Declined", "card"))
+        .thenAnswer(new Answer.Failed(RunStatus.FAILED, "shop.Declined", "card", null))
         .thenRefuse(Refusal.UNKNOWN_WORKFLOW);
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThatThrownBy(() -> client.handle("id").result())

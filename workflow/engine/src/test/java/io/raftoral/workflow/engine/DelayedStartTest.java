@@ -46,7 +46,8 @@ class DelayedStartTest extends Scenarios {
         testCluster
             .engine(testCluster.leader())
             .requests()
-            .execute(new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0]));
+            .execute(
+                new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0], false, null));
     testCluster.settle();
     return started;
   }

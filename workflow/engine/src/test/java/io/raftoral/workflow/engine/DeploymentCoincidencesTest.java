@@ -160,7 +160,9 @@ class DeploymentCoincidencesTest {
             "start",
             IdReuse.NEVER,
             "edit",
-            DeployedCluster.json("'final'")));
+            DeployedCluster.json("'final'"),
+            false,
+            null));
     return cluster;
   }
 

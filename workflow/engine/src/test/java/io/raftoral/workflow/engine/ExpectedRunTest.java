@@ -160,7 +160,9 @@ class ExpectedRunTest {
         new Request.Start("order", 0, "w", "\"\"".getBytes(StandardCharsets.UTF_8));
     assertThat(
             execute(
-                cluster, new Request.StartAgain(start, "again", IdReuse.IF_ENDED, "", JSON_NULL)))
+                cluster,
+                new Request.StartAgain(
+                    start, "again", IdReuse.IF_ENDED, "", JSON_NULL, false, null)))
         .isCompleted();
 
     assertReplaced(execute(cluster, signalRequest("fail", firstRun)));

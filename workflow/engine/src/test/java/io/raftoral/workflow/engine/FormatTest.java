@@ -223,7 +223,7 @@ class FormatTest {
             headers);
     Request.Command request =
         headersRequired
-            ? new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0])
+            ? new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0], false, null)
             : start;
     CompletableFuture<Answer> started = cluster.engine(1).requests().execute(request);
     cluster.settle();

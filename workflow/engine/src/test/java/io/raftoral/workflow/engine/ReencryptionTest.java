@@ -257,7 +257,9 @@ class ReencryptionTest extends QueueScenarios {
             requestId(),
             IdReuse.IF_ENDED,
             "",
-            new byte[0]));
+            new byte[0],
+            false,
+            null));
     accepted(testCluster, reuseChildId());
     assertThat(testCluster.describe(1, "child").summary().run()).isGreaterThan(awaited);
     assertThat(testCluster.describe(1, "child").input()).startsWith("encrypted(k2:");
@@ -269,7 +271,9 @@ class ReencryptionTest extends QueueScenarios {
         requestId(),
         IdReuse.IF_ENDED,
         "",
-        new byte[0]);
+        new byte[0],
+        false,
+        null);
   }
 
   record Batch(int number, int retries) {}

@@ -158,7 +158,9 @@ final class FakeReplica implements Replica {
                       List.of(
                           new HistoryEntry(
                               "", 1, Instant.EPOCH, "now", "", history.pageToken(), 1, "", "")),
-                      "next"))
+                      "next"),
+                  Map.of(),
+                  Map.of())
               : Answer.unknown(history.workflowId());
       case Request.ListRuns _ ->
           new Answer.Listed(

@@ -13,6 +13,7 @@ import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +28,8 @@ import org.junit.jupiter.api.Test;
  */
 class MemberRoutingTest extends RequestServerFixture {
   private static final Request RENEWAL =
-      new Request.AskPermit(new Holder(3, 1), false, false, false, false, 0);
+      new Request.AskPermit(
+          new Holder(3, 1), false, false, false, false, 0, new BitSet(), List.of());
 
   private final Set<Long> unreachable = ConcurrentHashMap.newKeySet();
   private final List<String> routes = new CopyOnWriteArrayList<>();

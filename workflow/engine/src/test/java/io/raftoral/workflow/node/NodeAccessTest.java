@@ -308,7 +308,7 @@ class NodeAccessTest extends RequestServerFixture {
   @Test
   void membersWithOtherRulesAreReportedUntilTheyHaveTheSame() {
     AccessMonitor monitor = new AccessMonitor(members(), file);
-    others.add(() -> bytes(new Answer.Node(status("n2"))));
+    others.add(() -> bytes(new Answer.Node(status("n2"), "", List.of())));
     others.add(() -> bytes(new Answer.Node(status("n3"), "other", List.of())));
     monitor.check();
     assertThat(String.join("\n", monitor.warnings()))
@@ -349,7 +349,7 @@ class NodeAccessTest extends RequestServerFixture {
         Deadline.after(LONG),
         request -> {
           executed.add(request);
-          return CompletableFuture.completedFuture(new Answer.Node(status("n1")));
+          return CompletableFuture.completedFuture(new Answer.Node(status("n1"), "", List.of()));
         });
   }
 

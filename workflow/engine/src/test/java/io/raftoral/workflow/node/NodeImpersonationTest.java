@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -101,7 +102,11 @@ class NodeImpersonationTest {
         assertForbidden(ask(node, client, new Request.Strict(announce(2))));
         assertForbidden(ask(node, client, diverged()));
         assertForbidden(
-            ask(node, client, new Request.AskPermit(new Holder(2, 1), true, true, false, true, 0)));
+            ask(
+                node,
+                client,
+                new Request.AskPermit(
+                    new Holder(2, 1), true, true, false, true, 0, new BitSet(), List.of())));
         assertForbidden(ask(node, client, new Request.Bundle(new Holder(2, 1), 1, 1, List.of())));
         assertThat(ask(node, client, new Request.AskMembers(false)))
             .isInstanceOf(Answer.Members.class);

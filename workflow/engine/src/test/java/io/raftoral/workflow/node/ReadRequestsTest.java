@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.RequestFailedException.Reason;
+import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunFilter;
@@ -193,7 +194,7 @@ class ReadRequestsTest extends RequestServerFixture {
                 new Result.Failure("E", "no", List.of()),
                 Format.NEWEST)));
     assertThat(ask(new Request.AwaitEnd("bad", 2), LONG))
-        .isEqualTo(new Answer.Failed(RunStatus.FAILED, "E", "no"));
+        .isEqualTo(new Answer.Failed(RunStatus.FAILED, "E", "no", null));
   }
 
   @Test
@@ -211,9 +212,9 @@ class ReadRequestsTest extends RequestServerFixture {
   @Test
   void nodesThatDoNotAnswerAreListedAsUnreachable() throws Exception {
     replica.onStatus = () -> CompletableFuture.completedFuture(status("n1"));
-    others.add(() -> bytes(new Answer.Node(status("n2"))));
+    others.add(() -> bytes(new Answer.Node(status("n2"), "", List.of())));
     others.add(CompletableFuture::new);
-    Answer answer = ask(new Request.AskCluster(), Duration.ofMillis(500));
+    Answer answer = ask(new Request.AskCluster(false), Duration.ofMillis(500));
     assertThat(answer)
         .isInstanceOfSatisfying(
             Answer.Cluster.class,
@@ -238,10 +239,10 @@ class ReadRequestsTest extends RequestServerFixture {
           assertThat(caughtUp).isTrue();
           return CompletableFuture.completedFuture(status("n1"));
         };
-    others.add(() -> bytes(new Answer.Node(status("n2"))));
-    others.add(() -> bytes(new Answer.Node(status("n3"))));
+    others.add(() -> bytes(new Answer.Node(status("n2"), "", List.of())));
+    others.add(() -> bytes(new Answer.Node(status("n3"), "", List.of())));
 
-    Answer answer = ask(new Request.AskCluster(), Duration.ofSeconds(5));
+    Answer answer = ask(new Request.AskCluster(false), Duration.ofSeconds(5));
 
     assertThat(answer)
         .isInstanceOfSatisfying(
@@ -290,13 +291,16 @@ class ReadRequestsTest extends RequestServerFixture {
   @Test
   void historyReadsWaitForTheReadBarrier() throws Exception {
     replica.knows("w");
-    assertThat(ask(new Request.History("w", "from"), LONG))
+    assertThat(ask(new Request.History("w", "from", HistoryPage.MAX_PAGE_SIZE), LONG))
         .isInstanceOfSatisfying(
             Answer.History.class,
             response -> assertThat(response.page().entries().getFirst().value()).isEqualTo("from"));
-    assertRefused(ask(new Request.History("other", ""), LONG), Refusal.UNKNOWN_WORKFLOW);
+    assertRefused(
+        ask(new Request.History("other", "", HistoryPage.MAX_PAGE_SIZE), LONG),
+        Refusal.UNKNOWN_WORKFLOW);
     replica.onBarrier = FakeReplica::noBarrier;
-    assertRefused(ask(new Request.History("w", ""), SHORT), Refusal.NO_LEADER);
+    assertRefused(
+        ask(new Request.History("w", "", HistoryPage.MAX_PAGE_SIZE), SHORT), Refusal.NO_LEADER);
   }
 
   @Test
@@ -324,8 +328,10 @@ class ReadRequestsTest extends RequestServerFixture {
     CompletableFuture<Answer> second =
         server.serve(new Request.AskNode(), true, Deadline.after(LONG));
     releaseDigest.countDown();
-    assertThat(first.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
-    assertThat(second.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
+    assertThat(first.get(60, TimeUnit.SECONDS))
+        .isEqualTo(new Answer.Node(status("n1"), "", List.of()));
+    assertThat(second.get(60, TimeUnit.SECONDS))
+        .isEqualTo(new Answer.Node(status("n1"), "", List.of()));
     assertThat(computed).hasValue(1);
   }
 }

@@ -110,7 +110,7 @@ class WaitSessionsTest {
   }
 
   private void finish(String id, String json) {
-    end(id).complete(new Answer.Completed(json.getBytes(UTF_8), false));
+    end(id).complete(new Answer.Completed(json.getBytes(UTF_8), false, ""));
   }
 
   private CompletableFuture<String> result(String id) {
