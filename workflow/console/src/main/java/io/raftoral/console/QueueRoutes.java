@@ -62,7 +62,8 @@ final class QueueRoutes {
                 change.make(queues(call), name, call);
               }
               return Json.ok(
-                  new DoneView(!call.dryRun(), shell("queue " + subcommand, call).about(name)));
+                  new DoneView(
+                      !call.dryRun(), Shell.withRevision("queue " + subcommand, call).about(name)));
             })
         .with("revision");
   }
@@ -71,13 +72,6 @@ final class QueueRoutes {
   private Queues queues(Call call) {
     String revision = call.text("revision");
     return revision == null ? client.queues() : client.queues().ifUnchanged(revision);
-  }
-
-  private static Shell shell(String command, Call call) {
-    String revision = call.text("revision");
-    return revision == null
-        ? Shell.command(command)
-        : Shell.command(command).option("revision", revision);
   }
 
   /** The requested limits. Omitted ones get their defaults. */
@@ -113,7 +107,7 @@ final class QueueRoutes {
       queues(call).put(name, limits);
     }
     String command =
-        shell("queue put", call)
+        Shell.withRevision("queue put", call)
             .option("running", String.valueOf(limits.running()))
             .option("running-per-key", String.valueOf(limits.runningPerKey()))
             .option("rate", limits.rate() + "/" + limits.period().toMillis() + "ms")

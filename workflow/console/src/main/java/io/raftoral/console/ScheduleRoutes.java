@@ -64,7 +64,9 @@ final class ScheduleRoutes {
                 change.accept(call, id);
               }
               return Json.ok(
-                  new DoneView(!call.dryRun(), shell("schedule " + subcommand, call).about(id)));
+                  new DoneView(
+                      !call.dryRun(),
+                      Shell.withRevision("schedule " + subcommand, call).about(id)));
             })
         .with("revision");
   }
@@ -83,20 +85,14 @@ final class ScheduleRoutes {
       }
     }
     return Json.ok(
-        new Triggered(!call.dryRun(), shell("schedule trigger", call).about(id), warning));
+        new Triggered(
+            !call.dryRun(), Shell.withRevision("schedule trigger", call).about(id), warning));
   }
 
   /** Returns the schedule API, conditional on the caller's expected revision if there is one. */
   private Schedules schedules(Call call) {
     String revision = call.text("revision");
     return revision == null ? client.schedules() : client.schedules().ifUnchanged(revision);
-  }
-
-  private static Shell shell(String command, Call call) {
-    String revision = call.text("revision");
-    return revision == null
-        ? Shell.command(command)
-        : Shell.command(command).option("revision", revision);
   }
 
   private HttpAnswer list(Call call) {
@@ -145,7 +141,9 @@ final class ScheduleRoutes {
     // Stored schedules have this spelling of numbers, so a repeated request must get it too.
     String input = String.valueOf(Objects.requireNonNullElse(request.input(), "null"));
     Shell shell =
-        shell("schedule create", call).option("type", request.type()).json("input", input);
+        Shell.withRevision("schedule create", call)
+            .option("type", request.type())
+            .json("input", input);
     ScheduleTiming timing;
     if (request.cron() != null) {
       String zone = Objects.requireNonNullElse(request.zone(), "UTC");
@@ -229,7 +227,7 @@ final class ScheduleRoutes {
       }
     }
     String command =
-        shell("schedule backfill", call)
+        Shell.withRevision("schedule backfill", call)
             .option("from", range.from().toString())
             .option("to", range.before().toString())
             .about(id);

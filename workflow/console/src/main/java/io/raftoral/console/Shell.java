@@ -1,5 +1,6 @@
 package io.raftoral.console;
 
+import io.raftoral.console.web.Call;
 import io.raftoral.workflow.base.ShellWords;
 import java.util.List;
 
@@ -20,6 +21,12 @@ final class Shell {
   /** A command, such as {@code workflow cancel}. */
   static Shell command(String words) {
     return new Shell(words);
+  }
+
+  /** A command that passes on the call's expected revision, if it has one. */
+  static Shell withRevision(String words, Call call) {
+    String revision = call.text("revision");
+    return revision == null ? command(words) : command(words).option("revision", revision);
   }
 
   /** Adds an option. Options precede the IDs, which may start with a dash. */

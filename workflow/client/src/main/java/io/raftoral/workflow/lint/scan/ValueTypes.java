@@ -1,6 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.payload.ApplicationModules;
 import io.raftoral.workflow.payload.NonDataTypes;
 import io.raftoral.workflow.payload.UnwrittenFields;
@@ -64,10 +65,10 @@ final class ValueTypes {
 
   private @Nullable String ofPlatform(String name, List<Signature> arguments) {
     if (NonDataTypes.isBehavior(name)) {
-      return simple(name) + " is not serializable";
+      return SourceNames.type(name) + " is not serializable";
     }
     if (name.equals("java/util/Calendar") || name.equals("java/util/GregorianCalendar")) {
-      return simple(name) + " loses its zone in JSON; use ZonedDateTime";
+      return SourceNames.type(name) + " loses its zone in JSON; use ZonedDateTime";
     }
     if (name.equals("java/util/regex/Pattern")) {
       return "Pattern loses its flags in JSON; use a string with inline flags such as (?i)";
@@ -84,7 +85,7 @@ final class ValueTypes {
           && !isTrusted(model)
           && !model.flags().has(AccessFlag.ENUM)
           && !declaresToString(model)) {
-        return simple(keyClass)
+        return SourceNames.type(keyClass)
             + " cannot be a map key, which JSON writes as a string;"
             + " annotate its identifying property with @JsonKey and implement Comparable, or use a list of pairs";
       }
@@ -140,7 +141,7 @@ final class ValueTypes {
           .orElse(null);
     }
     if (model.flags().has(AccessFlag.ABSTRACT)) {
-      return simple(name)
+      return SourceNames.type(name)
           + " is "
           + (model.flags().has(AccessFlag.INTERFACE) ? "an interface" : "abstract")
           + ", so its concrete class is unknown on deserialization; make it sealed, or annotate it with @JsonTypeInfo"
@@ -202,7 +203,7 @@ final class ValueTypes {
   }
 
   private static String within(String owner, String member, String problem) {
-    return simple(owner) + "." + member + ": " + problem;
+    return SourceNames.type(owner) + "." + member + ": " + problem;
   }
 
   private static Signature type(AttributedElement element, String descriptor) {
@@ -231,9 +232,5 @@ final class ValueTypes {
             && (model.methods().stream().anyMatch((MethodModel each) -> isTrusted(each))
                 || isRecord(model)
                     && model.fields().stream().anyMatch((FieldModel each) -> isTrusted(each)));
-  }
-
-  private static String simple(String name) {
-    return name.substring(name.lastIndexOf('/') + 1).replace('$', '.');
   }
 }
