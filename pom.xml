@@ -72,6 +72,7 @@
         <module>benchmarks</module>
         <module>examples</module>
         <module>cli</module>
+        <module>tools</module>
         <module>examples/services</module>
       </modules>
     </profile>
@@ -233,7 +234,7 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw -Pdistribution -pl cli -am package -->
+      <!-- ./mvnw -Pdistribution -pl tools -am package -->
       <id>distribution</id>
       <properties>
         <skipTests>true</skipTests>
@@ -295,6 +296,7 @@
                 <excludeArtifact>raftoral-examples</excludeArtifact>
                 <excludeArtifact>raftoral-simulation-command</excludeArtifact>
                 <excludeArtifact>raftoral-cli</excludeArtifact>
+                <excludeArtifact>raftoral-tools</excludeArtifact>
                 <excludeArtifact>raftoral-services</excludeArtifact>
               </excludeArtifacts>
             </configuration>
@@ -442,6 +444,8 @@
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-langchain4j</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-benchmarks</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-examples</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-cli</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
 
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${version.junit}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${version.netty}</version><type>pom</type><scope>import</scope></dependency>

@@ -10,23 +10,18 @@
   </parent>
   <artifactId>raftoral-cli</artifactId>
   <name>Raftoral :: cli</name>
-  <description>The raftoral command: operating clusters, the demo, storms, simulations and benchmarks.</description>
+  <description>The raftoral command, with the commands for operating clusters.</description>
   <properties>
     <module.name>io.raftoral.cli</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
-    <maven.build.timestamp.format>yyyyMMddHHmm.ss</maven.build.timestamp.format>
-    <!-- The compatibility tests run older releases, which need this version, on this class path. -->
+    <!-- The same version as in the full distribution, which the tools module builds. -->
     <version.protobuf>4.37.1</version.protobuf>
   </properties>
   <dependencies>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-examples</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transactions</artifactId></dependency>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation-command</artifactId></dependency>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-benchmarks</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId></dependency>
@@ -39,27 +34,21 @@
       <scope>runtime</scope>
     </dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><scope>test</scope></dependency>
     <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- The launcher runs from target/classes and this list of jars, without packaging. The file name holds the
-             build's start time, so that the launcher can detect newer sources. -->
+        <!-- The tests of the tools module reuse CommandResult. -->
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
+        <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <id>launcher-class-path</id>
-            <phase>process-classes</phase>
-            <goals><goal>build-classpath</goal></goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputFile>${project.build.directory}/launcher/${maven.build.timestamp}.classpath</outputFile>
-              <pathSeparator>${path.separator}</pathSeparator>
-            </configuration>
+            <phase>${tests.package.phase}</phase>
+            <goals><goal>test-jar</goal></goals>
           </execution>
         </executions>
       </plugin>
@@ -68,7 +57,7 @@
 
   <profiles>
     <profile>
-      <!-- Builds target/raftoral-VERSION.tar.gz and raftoral-operator-VERSION.tar.gz, for machines without a checkout. -->
+      <!-- Builds target/raftoral-operator-VERSION.tar.gz, for machines without a checkout. -->
       <id>distribution</id>
       <build>
         <plugins>
@@ -82,12 +71,12 @@
             </configuration>
             <executions>
               <execution>
-                <id>full</id>
+                <id>rocksdb</id>
                 <phase>package</phase>
                 <goals><goal>single</goal></goals>
                 <configuration>
-                  <descriptors><descriptor>src/main/distribution/full.xml</descriptor></descriptors>
-                  <finalName>raftoral-${project.version}</finalName>
+                  <descriptors><descriptor>src/main/distribution/rocksdb.xml</descriptor></descriptors>
+                  <finalName>rocksdbjni-${version.rocksdb}-operator</finalName>
                 </configuration>
               </execution>
               <execution>
@@ -95,10 +84,7 @@
                 <phase>package</phase>
                 <goals><goal>single</goal></goals>
                 <configuration>
-                  <descriptors>
-                    <descriptor>src/main/distribution/operator-jar.xml</descriptor>
-                    <descriptor>src/main/distribution/operator.xml</descriptor>
-                  </descriptors>
+                  <descriptors><descriptor>src/main/distribution/operator.xml</descriptor></descriptors>
                   <finalName>raftoral-operator-${project.version}</finalName>
                 </configuration>
               </execution>
@@ -108,53 +94,12 @@
       </build>
     </profile>
     <profile>
-      <!-- The launcher builds no tests, so it could not resolve these test jars. -->
+      <!-- The launcher builds no tests, so it could not resolve this test jar. -->
       <id>tests</id>
       <activation><property><name>!launcher</name></property></activation>
       <dependencies>
-        <!-- Simulated power failures. -->
-        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
-        <!-- The default deadline of tests. -->
+        <!-- The default deadline of tests, and free ports. -->
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
-        <!-- The database of the compatibility tests' program. -->
-        <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
-        <!-- Included so that the module dependency test covers it. -->
-        <dependency>
-          <groupId>io.raftoral</groupId>
-          <artifactId>raftoral-agents</artifactId>
-          <scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.raftoral</groupId>
-          <artifactId>raftoral-spring-boot</artifactId>
-          <scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.raftoral</groupId>
-          <artifactId>raftoral-spring-boot-starter-test</artifactId>
-          <scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.raftoral</groupId>
-          <artifactId>raftoral-spring-ai</artifactId>
-          <scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.raftoral</groupId>
-          <artifactId>raftoral-s3</artifactId>
-          <scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.raftoral</groupId>
-          <artifactId>raftoral-langchain4j</artifactId>
-          <scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
       </dependencies>
     </profile>
   </profiles>

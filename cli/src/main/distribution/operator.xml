@@ -1,4 +1,4 @@
-<!-- The operator distribution: without the examples, the simulator, the benchmarks and their libraries. -->
+<!-- The operator distribution: this module and its libraries. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0"
           xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
           xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 https://maven.apache.org/xsd/assembly-2.2.0.xsd">
@@ -8,24 +8,13 @@
   <dependencySets>
     <dependencySet>
       <outputDirectory>lib</outputDirectory>
-      <!-- The jar from operator-jar.xml replaces this module's jar and RocksDB's. -->
-      <useProjectArtifact>false</useProjectArtifact>
-      <excludes>
-        <exclude>org.rocksdb:rocksdbjni</exclude>
-        <exclude>io.raftoral:raftoral-benchmarks</exclude>
-        <exclude>io.raftoral:raftoral-examples</exclude>
-        <exclude>io.raftoral:raftoral-simulation*</exclude>
-        <exclude>org.openjdk.jmh:*</exclude>
-        <exclude>net.sf.jopt-simple:*</exclude>
-        <exclude>org.apache.commons:commons-math3</exclude>
-        <exclude>io.micrometer:*</exclude>
-        <exclude>io.prometheus:*</exclude>
-      </excludes>
+      <!-- The jar from rocksdb.xml replaces it. -->
+      <excludes><exclude>org.rocksdb:rocksdbjni</exclude></excludes>
     </dependencySet>
   </dependencySets>
   <files>
     <file>
-      <source>${project.build.directory}/raftoral-operator-${project.version}.jar</source>
+      <source>${project.build.directory}/rocksdbjni-${version.rocksdb}-operator.jar</source>
       <outputDirectory>lib</outputDirectory>
     </file>
     <file>

@@ -12,7 +12,7 @@ const READY_MS = 60_000;
 
 /** Why tests with real nodes are skipped; false if they run. */
 export const NO_COMMAND: string | false =
-  process.env['RAFTORAL'] !== undefined || existsSync(join(ROOT, 'cli/target/launcher'))
+  process.env['RAFTORAL'] !== undefined || existsSync(join(ROOT, 'tools/target/launcher'))
     ? false
     : 'The command is not built: ./raftoral --version builds it';
 

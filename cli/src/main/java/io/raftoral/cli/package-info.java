@@ -1,8 +1,7 @@
 /**
- * The {@code raftoral} command, which {@link io.raftoral.cli.Main} starts. This package, {@code
- * command} and {@code text} form the operator distribution. The other packages are only in the full
- * distribution, and are loaded through a {@link io.raftoral.cli.CommandProvider}. Nothing may
- * depend on this module.
+ * The {@code raftoral} command, which {@link io.raftoral.cli.Main} starts. This module is the
+ * operator distribution. Only the {@code tools} module may depend on it, and adds the commands of
+ * the full distribution through a {@link io.raftoral.cli.CommandProvider}.
  */
 @NullMarked
 package io.raftoral.cli;

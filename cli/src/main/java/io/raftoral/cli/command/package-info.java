@@ -1,7 +1,6 @@
 /**
  * The operator commands, with their options, text and JSON output, and exit codes. {@code
- * io.raftoral.cli.RaftoralCli} assembles them. They must not depend on the examples, the simulator
- * or the benchmarks.
+ * io.raftoral.cli.RaftoralCli} assembles them.
  */
 @NullMarked
 package io.raftoral.cli.command;

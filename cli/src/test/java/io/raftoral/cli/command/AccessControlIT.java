@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.cli.Main;
+import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.Owners;

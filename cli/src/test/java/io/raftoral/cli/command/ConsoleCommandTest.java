@@ -69,23 +69,4 @@ class ConsoleCommandTest {
     assertThat(result.out()).contains("console.pem", "ops.example.com");
     assertThat(Files.exists(directory.resolve("console.key"))).isTrue();
   }
-
-  @Test
-  void aNonLoopbackConsoleRequiresCertificates() {
-    CommandResult refused =
-        CommandResult.of(
-            "node",
-            "--id",
-            "n1",
-            "--listen",
-            "127.0.0.1:0",
-            "--peers",
-            "n1=127.0.0.1:0",
-            "--data",
-            directory.toString(),
-            "--console",
-            "0.0.0.0:7180");
-    assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(refused.err()).contains("--console-tls");
-  }
 }

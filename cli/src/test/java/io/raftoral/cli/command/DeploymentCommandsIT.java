@@ -3,7 +3,7 @@ package io.raftoral.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ReplayCheck;

@@ -2,10 +2,10 @@ package io.raftoral.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerBuilder;
 import io.raftoral.server.RaftStateMachine;
+import io.raftoral.transport.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

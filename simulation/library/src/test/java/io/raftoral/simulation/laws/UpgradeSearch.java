@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  *
  * <p>Today's engine plays the older release too. The search therefore finds a rule that follows the
  * deployed code instead of the run's record, but not a change that applies to all runs. The
- * released data in {@code cli} covers that.
+ * released data in {@code tools} covers that.
  */
 final class UpgradeSearch {
   private static final int BATCH_SIZE = 16;

@@ -29,11 +29,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs real nodes with the library versions that a host service supplies. */
 class ClusterTest {
-  private static final Path CLI_TESTS =
-      Path.of(System.getProperty("raftoral.root"), "cli/src/test");
+  private static final Path TOOLS_TESTS =
+      Path.of(System.getProperty("raftoral.root"), "tools/src/test");
 
-  /** The fixtures of release 0.1.0; see {@code io.raftoral.compatibility} in the CLI's tests. */
-  private static final Path FIXTURES = CLI_TESTS.resolve("resources/compatibility/0.1.0");
+  /** The fixtures of release 0.1.0; see {@code io.raftoral.compatibility} in the tools module. */
+  private static final Path FIXTURES = TOOLS_TESTS.resolve("resources/compatibility/0.1.0");
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -142,7 +142,7 @@ class ClusterTest {
 
   /** Compiles the workflow whose runs hold a value of every kind. */
   private static Path compileShop(Path classes) {
-    Path sources = CLI_TESTS.resolve("java");
+    Path sources = TOOLS_TESTS.resolve("java");
     String[] arguments = {
       "-parameters",
       "-proc:none",

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  */
 class DestructiveAdviceTest {
   private static final List<String> MODULES =
-      List.of("raft", "storage", "transport", "server", "workflow/engine", "cli");
+      List.of("raft", "storage", "transport", "server", "workflow/engine", "cli", "tools");
 
   private static final Pattern LITERAL = Pattern.compile("\"((?:[^\"\\\\\n]++|\\\\.)*+)\"");
   private static final Pattern DESTROYS =

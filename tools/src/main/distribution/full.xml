@@ -9,11 +9,11 @@
   </dependencySets>
   <files>
     <file>
-      <source>src/main/distribution/raftoral</source>
+      <source>../cli/src/main/distribution/raftoral</source>
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
-    <file><source>src/main/distribution/Dockerfile</source></file>
+    <file><source>../cli/src/main/distribution/Dockerfile</source></file>
     <file><source>../LICENSE</source></file>
   </files>
 </assembly>

@@ -2,6 +2,8 @@ package io.raftoral.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.cli.command.CommandResult;
+import io.raftoral.cli.command.ExitCode;
 import io.raftoral.cli.development.DevelopmentCommands;
 import io.raftoral.cli.text.Screen;
 import java.io.PrintWriter;
@@ -190,6 +192,25 @@ class RaftoralCliTest {
                 ""))
         .isEqualTo(2);
     assertThat(err.toString()).contains("--data", "the path is empty. Is a shell variable unset?");
+  }
+
+  @Test
+  void aNonLoopbackConsoleRequiresCertificates(@TempDir Path directory) {
+    CommandResult refused =
+        CommandResult.of(
+            "node",
+            "--id",
+            "n1",
+            "--listen",
+            "127.0.0.1:0",
+            "--peers",
+            "n1=127.0.0.1:0",
+            "--data",
+            directory.toString(),
+            "--console",
+            "0.0.0.0:7180");
+    assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(refused.err()).contains("--console-tls");
   }
 
   @Test

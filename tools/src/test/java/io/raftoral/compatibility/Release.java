@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 record Release(String name) {
   private static final Path ROOT =
       Path.of(System.getProperty("raftoral.root", ".")).toAbsolutePath();
-  private static final Path FIXTURES = ROOT.resolve("cli/src/test/resources/compatibility");
+  private static final Path FIXTURES = ROOT.resolve("tools/src/test/resources/compatibility");
 
   /** The directory of release jars, with one subdirectory per version. */
   private static final Path JARS =

@@ -1,9 +1,7 @@
 package io.raftoral.architecture;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -55,7 +53,8 @@ class ModuleDirectionTest {
             "simulation",
             "benchmarks",
             "examples",
-            "cli")) {
+            "cli",
+            "cli.development")) {
       assertThat(production.containPackage("io.raftoral." + module))
           .as("classes of module %s", module)
           .isTrue();
@@ -102,7 +101,9 @@ class ModuleDirectionTest {
         .layer("examples")
         .definedBy("io.raftoral.examples..")
         .layer("cli")
-        .definedBy("io.raftoral.cli..")
+        .definedBy("io.raftoral.cli", "io.raftoral.cli.(command|text)..")
+        .layer("tools")
+        .definedBy("io.raftoral.cli.(demo|development|process|storm)..")
         .whereLayer("raft")
         .mayNotAccessAnyLayer()
         .whereLayer("proto")
@@ -149,34 +150,22 @@ class ModuleDirectionTest {
             "server",
             "workflow",
             "console",
+            "transactions")
+        .whereLayer("tools")
+        .mayOnlyAccessLayers(
+            "log",
+            "raft",
+            "proto",
+            "transport",
+            "storage",
+            "server",
+            "workflow",
+            "console",
             "transactions",
             "simulation",
             "benchmarks",
-            "examples")
-        .check(production);
-  }
-
-  /** The descriptors in {@code cli/src/main/distribution} select these packages and libraries. */
-  @Test
-  void operatorCommandsNeedOnlyTheOperatorDistribution() {
-    var operatorPackages =
-        resideInAnyPackage("io.raftoral.cli", "io.raftoral.cli.command", "io.raftoral.cli.text");
-    var libraries =
-        resideInAnyPackage(
-            "io.raftoral.(raft|proto|transport|storage|server|workflow|console|transactions)..",
-            "java..",
-            "javax..",
-            "com.google.protobuf..",
-            "org.HdrHistogram..",
-            "org.bouncycastle..",
-            "org.jspecify..",
-            "org.slf4j..",
-            "picocli..",
-            "tools.jackson..");
-    classes()
-        .that(operatorPackages)
-        .should()
-        .onlyDependOnClassesThat(operatorPackages.or(libraries))
+            "examples",
+            "cli")
         .check(production);
   }
 
