@@ -59,7 +59,7 @@ class ClientParityTest {
       if (!Modifier.isStatic(method.getModifiers())) {
         Class<?> owner = method.getDeclaringClass();
         operations.add(
-            (owner == RaftoralClient.class ? "" : owner.getSimpleName() + ".")
+            (owner.isAssignableFrom(RaftoralClient.class) ? "" : owner.getSimpleName() + ".")
                 + method.getName().replaceFirst("Async$", ""));
         collect(method.getReturnType(), visited, operations);
       }

@@ -51,22 +51,22 @@ public interface AnnotatedClasses {
 
   /** Checks the arguments and starts a run of a workflow class. */
   <W> WorkflowRun<W> start(
-      RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input);
+      RunClient client, Class<W> workflow, String id, @Nullable Object... input);
 
   /** Starts a run from a reference to its entry method. */
   <W, R extends @Nullable Object> TypedRun<W, R> start(
-      RaftoralClient client, Serializable entry, String id, @Nullable Object... input);
+      RunClient client, Serializable entry, String id, @Nullable Object... input);
 
   /** Returns a handle to an existing run of a workflow class. */
-  <W> WorkflowRun<W> find(RaftoralClient client, Class<W> workflow, String id);
+  <W> WorkflowRun<W> find(RunClient client, Class<W> workflow, String id);
 
   /** Checks the arguments and starts a run of a workflow class asynchronously. */
   <W> CompletableFuture<WorkflowRun<W>> startAsync(
-      RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input);
+      RunClient client, Class<W> workflow, String id, @Nullable Object... input);
 
   /** Starts a run asynchronously from a reference to its entry method. */
   <W, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(
-      RaftoralClient client, Serializable entry, String id, @Nullable Object... input);
+      RunClient client, Serializable entry, String id, @Nullable Object... input);
 
   /** A handler method expressed in the plain API. */
   interface PlainHandler {

@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends signals, queries and updates to a run through method references, so that the compiler
  * checks argument and result types. Handlers with more than three parameters must be called by name
- * with a JSON array, through {@link RaftoralClient#signal}, {@link RaftoralClient#query} or {@link
- * RaftoralClient#update}.
+ * with a JSON array, through {@link RunClient#signal}, {@link RunClient#query} or {@link
+ * RunClient#update}.
  *
  * <p>The {@code Async} methods cover the most common handler signatures. Call other handlers by
- * name, through a {@link WorkflowHandle}. {@link RaftoralClient} describes how asynchronous calls
+ * name, through a {@link WorkflowHandle}. {@link RunClient} describes how asynchronous calls
  * behave.
  *
  * @param <W> the workflow class

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * are thread-safe.
  *
  * <p>Prefer the type-safe handles that {@code client.start(Checkout::run, …)} and {@link
- * RaftoralClient#find} return.
+ * RunClient#find} return.
  */
 public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
 
@@ -49,9 +49,9 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
   }
 
   /**
-   * Sends a signal to the run; see {@link RaftoralClient#signal}. The signal is delivered once,
-   * even if the client retries internally. If your code may repeat the call, use the overload with
-   * a request ID.
+   * Sends a signal to the run; see {@link RunClient#signal}. The signal is delivered once, even if
+   * the client retries internally. If your code may repeat the call, use the overload with a
+   * request ID.
    *
    * @param value the signal's value, sent as JSON, or null for none
    */
@@ -62,9 +62,7 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
    */
   void signal(String signal, String requestId, @Nullable Object value);
 
-  /**
-   * Sends an update to the run and returns the handler's result; see {@link RaftoralClient#update}.
-   */
+  /** Sends an update to the run and returns the handler's result; see {@link RunClient#update}. */
   <R extends @Nullable Object> R update(
       String update, Class<R> resultClass, @Nullable Object value);
 
@@ -77,11 +75,11 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
 
   /**
    * Returns the result of a query, or the value of the replicated variable with that name; see
-   * {@link RaftoralClient#query}.
+   * {@link RunClient#query}.
    */
   <R extends @Nullable Object> R query(String query, Class<R> resultClass);
 
-  /** Returns the result of a query that takes an argument; see {@link RaftoralClient#query}. */
+  /** Returns the result of a query that takes an argument; see {@link RunClient#query}. */
   <R extends @Nullable Object> R query(
       String query, Class<R> resultClass, @Nullable Object argument);
 
@@ -129,7 +127,7 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
 
   /**
    * Returns a future of {@link #result(Duration)}. The timeout may exceed the client's. {@link
-   * RaftoralClient} describes how asynchronous calls behave.
+   * RunClient} describes how asynchronous calls behave.
    */
   CompletableFuture<O> resultAsync(Duration timeout);
 

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.AnnotatedClasses;
-import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunClient;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.TypedRun;
@@ -50,21 +50,21 @@ public final class Calls implements AnnotatedClasses {
 
   @Override
   public <W> WorkflowRun<W> start(
-      RaftoralClient client, Class<W> type, String id, @Nullable Object... input) {
+      RunClient client, Class<W> type, String id, @Nullable Object... input) {
     WorkflowClass workflow = WorkflowClass.of(type);
     return new Run<>(client, workflow, startPlain(client, workflow, id, input));
   }
 
   @Override
   public <W, R extends @Nullable Object> TypedRun<W, R> start(
-      RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
+      RunClient client, Serializable entry, String id, @Nullable Object... input) {
     WorkflowClass workflow = Reference.of(entry).entry();
     return new Typed<>(client, workflow, startPlain(client, workflow, id, input));
   }
 
   @Override
   public <W> CompletableFuture<WorkflowRun<W>> startAsync(
-      RaftoralClient client, Class<W> type, String id, @Nullable Object... input) {
+      RunClient client, Class<W> type, String id, @Nullable Object... input) {
     WorkflowClass workflow = WorkflowClass.of(type);
     PlainStart start = plain(workflow, input);
     return Futures.map(
@@ -74,7 +74,7 @@ public final class Calls implements AnnotatedClasses {
 
   @Override
   public <W, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(
-      RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
+      RunClient client, Serializable entry, String id, @Nullable Object... input) {
     WorkflowClass workflow = Reference.of(entry).entry();
     PlainStart start = plain(workflow, input);
     return Futures.map(
@@ -83,7 +83,7 @@ public final class Calls implements AnnotatedClasses {
   }
 
   @Override
-  public <W> WorkflowRun<W> find(RaftoralClient client, Class<W> type, String id) {
+  public <W> WorkflowRun<W> find(RunClient client, Class<W> type, String id) {
     WorkflowClass workflow = WorkflowClass.of(type);
     return new Run<>(
         client, workflow, client.handle(id, TypeRef.of(workflow.returned().plainType())));
@@ -111,14 +111,14 @@ public final class Calls implements AnnotatedClasses {
   }
 
   private static WorkflowHandle<?> startPlain(
-      RaftoralClient client, WorkflowClass workflow, String id, @Nullable Object... input) {
+      RunClient client, WorkflowClass workflow, String id, @Nullable Object... input) {
     PlainStart start = plain(workflow, input);
     return client.start(start.type(), id, start.input());
   }
 
   /** A handle whose result type is inferred from a method reference. */
   private record Typed<W, R extends @Nullable Object>(
-      RaftoralClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
+      RunClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
       implements TypedRun<W, R>, ForwardingHandle<R>, RunCalls<W> {
     @Override
     public String id() {
@@ -127,7 +127,7 @@ public final class Calls implements AnnotatedClasses {
   }
 
   /** A handle whose result type the caller supplies. */
-  private record Run<W>(RaftoralClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
+  private record Run<W>(RunClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
       implements WorkflowRun<W>, RunCalls<W>, ForwardingWatchable {
     @Override
     public void cancel(String reason) {

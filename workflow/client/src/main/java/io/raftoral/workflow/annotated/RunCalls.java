@@ -1,7 +1,7 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.Entry;
-import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunClient;
 import io.raftoral.workflow.WorkflowCalls;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.base.Futures;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RunCalls<W> extends WorkflowCalls<W> {
   /** Returns the client that sends the calls. */
-  RaftoralClient client();
+  RunClient client();
 
   /** The run's id. */
   String id();
