@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +25,14 @@ public interface WorkflowCalls<W> {
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} or {@code RUN_ENDED}
    * @throws ConfigurationException if the method is not a signal handler
    */
-  void signal(Entry.NoneVoid<W> signal);
+  default void signal(Entry.NoneVoid<W> signal) {
+    signal(signal, requestId());
+  }
 
   /** Sends a signal with one argument; see {@link #signal(Entry.NoneVoid)}. */
-  <A extends @Nullable Object> void signal(Entry.OneVoid<W, A> signal, A argument);
+  default <A extends @Nullable Object> void signal(Entry.OneVoid<W, A> signal, A argument) {
+    signal(signal, requestId(), argument);
+  }
 
   /**
    * Sends a signal idempotently: calls with the same request ID deliver it only once.
@@ -65,26 +70,34 @@ public interface WorkflowCalls<W> {
    * @throws RequestOutcomeUnknownException if no response arrived in time
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <R extends @Nullable Object> R update(Entry.None<W, R> update);
+  default <R extends @Nullable Object> R update(Entry.None<W, R> update) {
+    return update(update, requestId());
+  }
 
   /**
    * Calls an update that takes one argument and waits for its result; see {@link
    * #update(Entry.None)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <A extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.One<W, A, R> update, A argument);
+  default <A extends @Nullable Object, R extends @Nullable Object> R update(
+      Entry.One<W, A, R> update, A argument) {
+    return update(update, requestId(), argument);
+  }
 
   /** Calls a void update and waits for it to complete; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  void update(Entry.NoneVoid<W> update);
+  default void update(Entry.NoneVoid<W> update) {
+    update(update, requestId());
+  }
 
   /**
    * Calls a void update that takes one argument and waits for it to complete; see {@link
    * #update(Entry.None)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <A extends @Nullable Object> void update(Entry.OneVoid<W, A> update, A argument);
+  default <A extends @Nullable Object> void update(Entry.OneVoid<W, A> update, A argument) {
+    update(update, requestId(), argument);
+  }
 
   /**
    * Calls an {@link io.raftoral.workflow.annotation.Update} method idempotently and waits for its
@@ -123,8 +136,10 @@ public interface WorkflowCalls<W> {
 
   /** Calls a signal that takes two arguments; see {@link #signal(Entry.NoneVoid)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <A extends @Nullable Object, B extends @Nullable Object> void signal(
-      Entry.TwoVoid<W, A, B> signal, A first, B second);
+  default <A extends @Nullable Object, B extends @Nullable Object> void signal(
+      Entry.TwoVoid<W, A, B> signal, A first, B second) {
+    signal(signal, requestId(), first, second);
+  }
 
   /**
    * Calls a signal that takes two arguments, with a request id; see {@link #signal(Entry.NoneVoid,
@@ -141,8 +156,10 @@ public interface WorkflowCalls<W> {
 
   /** Calls an update that takes two arguments; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.Two<W, A, B, R> update, A first, B second);
+  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
+      R update(Entry.Two<W, A, B, R> update, A first, B second) {
+    return update(update, requestId(), first, second);
+  }
 
   /**
    * Calls an update that takes two arguments, with a request id; see {@link #update(Entry.None,
@@ -156,8 +173,10 @@ public interface WorkflowCalls<W> {
    * Calls an update that takes two arguments and returns nothing; see {@link #update(Entry.None)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <A extends @Nullable Object, B extends @Nullable Object> void update(
-      Entry.TwoVoid<W, A, B> update, A first, B second);
+  default <A extends @Nullable Object, B extends @Nullable Object> void update(
+      Entry.TwoVoid<W, A, B> update, A first, B second) {
+    update(update, requestId(), first, second);
+  }
 
   /** Calls an update that takes two arguments and returns nothing, with a request id. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
@@ -166,8 +185,10 @@ public interface WorkflowCalls<W> {
 
   /** Calls a signal that takes three arguments; see {@link #signal(Entry.NoneVoid)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void signal(
-      Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third);
+  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void signal(Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third) {
+    signal(signal, requestId(), first, second, third);
+  }
 
   /**
    * Calls a signal that takes three arguments, with a request id; see {@link
@@ -188,12 +209,14 @@ public interface WorkflowCalls<W> {
 
   /** Calls an update that takes three arguments; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <
+  default <
           A extends @Nullable Object,
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
-      R update(Entry.Three<W, A, B, C, R> update, A first, B second, C third);
+      R update(Entry.Three<W, A, B, C, R> update, A first, B second, C third) {
+    return update(update, requestId(), first, second, third);
+  }
 
   /**
    * Calls an update that takes three arguments, with a request id; see {@link #update(Entry.None,
@@ -212,8 +235,10 @@ public interface WorkflowCalls<W> {
    * #update(Entry.None)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void update(
-      Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third);
+  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void update(Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third) {
+    update(update, requestId(), first, second, third);
+  }
 
   /** Calls an update that takes three arguments and returns nothing, with a request id. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
@@ -230,4 +255,8 @@ public interface WorkflowCalls<W> {
 
   /** Calls a query asynchronously; see {@link #query(Entry.None)}. */
   <R extends @Nullable Object> CompletableFuture<R> queryAsync(Entry.None<W, R> query);
+
+  private static String requestId() {
+    return UUID.randomUUID().toString();
+  }
 }

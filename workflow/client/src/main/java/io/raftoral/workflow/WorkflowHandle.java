@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * RunClient#find} return.
  */
 public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
-
   /** Returns the workflow ID. */
   String id();
 
@@ -55,7 +55,9 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
    *
    * @param value the signal's value, sent as JSON, or null for none
    */
-  void signal(String signal, @Nullable Object value);
+  default void signal(String signal, @Nullable Object value) {
+    signal(signal, UUID.randomUUID().toString(), value);
+  }
 
   /**
    * Sends a signal to the run idempotently: calls with the same request ID deliver it only once.
@@ -63,28 +65,39 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
   void signal(String signal, String requestId, @Nullable Object value);
 
   /** Sends an update to the run and returns the handler's result; see {@link RunClient#update}. */
-  <R extends @Nullable Object> R update(
-      String update, Class<R> resultClass, @Nullable Object value);
+  default <R extends @Nullable Object> R update(
+      String update, Class<R> resultClass, @Nullable Object value) {
+    return update(update, UUID.randomUUID().toString(), resultClass, value);
+  }
 
   /**
    * Sends an update to the run idempotently and returns the handler's result. Calls with the same
    * request ID return the same result.
    */
-  <R extends @Nullable Object> R update(
-      String update, String requestId, Class<R> resultClass, @Nullable Object value);
+  default <R extends @Nullable Object> R update(
+      String update, String requestId, Class<R> resultClass, @Nullable Object value) {
+    return update(update, requestId, TypeRef.<R>of(resultClass), value);
+  }
 
   /**
    * Returns the result of a query, or the value of the replicated variable with that name; see
    * {@link RunClient#query}.
    */
-  <R extends @Nullable Object> R query(String query, Class<R> resultClass);
+  default <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
+    return query(query, resultClass, null);
+  }
 
   /** Returns the result of a query that takes an argument; see {@link RunClient#query}. */
-  <R extends @Nullable Object> R query(
-      String query, Class<R> resultClass, @Nullable Object argument);
+  default <R extends @Nullable Object> R query(
+      String query, Class<R> resultClass, @Nullable Object argument) {
+    return query(query, TypeRef.<R>of(resultClass), argument);
+  }
 
   /** Sends an update with a generic result type; see {@link #update(String, Class, Object)}. */
-  <R extends @Nullable Object> R update(String update, TypeRef<R> result, @Nullable Object value);
+  default <R extends @Nullable Object> R update(
+      String update, TypeRef<R> result, @Nullable Object value) {
+    return update(update, UUID.randomUUID().toString(), result, value);
+  }
 
   /**
    * Sends an idempotent update with a generic result type; see {@link #update(String, String,
@@ -103,10 +116,14 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
    * Requests cancellation of the run. The workflow code receives a {@link
    * WorkflowCancelledException} where it is waiting, and can compensate.
    */
-  void cancel(String reason);
+  default void cancel(String reason) {
+    cancel(reason, UUID.randomUUID().toString());
+  }
 
   /** Terminates the run immediately, without executing any more workflow code. */
-  void terminate(String reason);
+  default void terminate(String reason) {
+    terminate(reason, UUID.randomUUID().toString());
+  }
 
   /**
    * Requests cancellation of the run idempotently. Repeating the call with the same request ID does

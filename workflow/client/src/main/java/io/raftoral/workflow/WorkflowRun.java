@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,9 @@ public interface WorkflowRun<W> extends WorkflowCalls<W>, Watchable {
    * Requests cancellation of the run. The workflow code receives a {@link
    * WorkflowCancelledException} where it is waiting, and can compensate.
    */
-  void cancel(String reason);
+  default void cancel(String reason) {
+    cancel(reason, UUID.randomUUID().toString());
+  }
 
   /**
    * Requests cancellation of the run idempotently. Repeating the call with the same request ID does

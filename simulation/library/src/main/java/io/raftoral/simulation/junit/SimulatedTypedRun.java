@@ -1,6 +1,5 @@
 package io.raftoral.simulation.junit;
 
-import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypedRun;
 import org.jspecify.annotations.Nullable;
 
@@ -12,28 +11,4 @@ import org.jspecify.annotations.Nullable;
  * @param <O> the return type of its entry method
  */
 public interface SimulatedTypedRun<W, O extends @Nullable Object>
-    extends SimulatedRun<O>, TypedRun<W, O> {
-  // Redeclared because both superinterfaces have these methods.
-
-  @Override
-  String id();
-
-  @Override
-  O result();
-
-  @Override
-  RunDescription describe();
-
-  @Override
-  void signal(String signal, @Nullable Object value);
-
-  @Override
-  <R extends @Nullable Object> R update(
-      String update, Class<R> resultClass, @Nullable Object value);
-
-  @Override
-  <R extends @Nullable Object> R query(String query, Class<R> resultClass);
-
-  @Override
-  void cancel(String reason);
-}
+    extends SimulatedRun<O>, TypedRun<W, O> {}

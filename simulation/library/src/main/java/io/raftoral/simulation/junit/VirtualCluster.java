@@ -18,7 +18,6 @@ import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.annotated.ForwardingHandle;
-import io.raftoral.workflow.annotated.ForwardingWatchable;
 import io.raftoral.workflow.annotated.RunCalls;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
@@ -442,7 +441,7 @@ public class VirtualCluster implements AutoCloseable {
     return SealingRequester.shown(envelopes(), run);
   }
 
-  private class Run<O extends @Nullable Object> implements SimulatedRun<O>, ForwardingWatchable {
+  private class Run<O extends @Nullable Object> implements SimulatedRun<O>, ForwardingHandle<O> {
     private final WorkflowType<?, O> type;
     private final String id;
     private final long number;
@@ -462,27 +461,6 @@ public class VirtualCluster implements AutoCloseable {
     @Override
     public WorkflowHandle<?> plain() {
       return VirtualCluster.this.client(false).<O>handleOf(id, number, type.resultType());
-    }
-
-    @Override
-    public void signal(String signal, @Nullable Object value) {
-      plain().signal(signal, value);
-    }
-
-    @Override
-    public <R extends @Nullable Object> R update(
-        String update, Class<R> resultClass, @Nullable Object value) {
-      return plain().update(update, resultClass, value);
-    }
-
-    @Override
-    public <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
-      return plain().query(query, resultClass);
-    }
-
-    @Override
-    public void cancel(String reason) {
-      plain().cancel(reason);
     }
 
     @Override
@@ -523,7 +501,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   private final class ClassRun<W, R extends @Nullable Object> extends Run<R>
-      implements SimulatedTypedRun<W, R>, ForwardingHandle<R>, RunCalls<W> {
+      implements SimulatedTypedRun<W, R>, RunCalls<W> {
     private ClassRun(WorkflowType<?, R> type, String id, long number) {
       super(type, id, number);
     }

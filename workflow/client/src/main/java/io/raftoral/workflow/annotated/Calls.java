@@ -130,11 +130,6 @@ public final class Calls implements AnnotatedClasses {
   private record Run<W>(RunClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
       implements WorkflowRun<W>, RunCalls<W>, ForwardingWatchable {
     @Override
-    public void cancel(String reason) {
-      plain.cancel(reason);
-    }
-
-    @Override
     public void cancel(String reason, String requestId) {
       plain.cancel(reason, requestId);
     }

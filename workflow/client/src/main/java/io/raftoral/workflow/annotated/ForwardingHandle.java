@@ -41,31 +41,8 @@ public interface ForwardingHandle<O extends @Nullable Object>
   }
 
   @Override
-  default void signal(String signal, @Nullable Object value) {
-    plain().signal(signal, value);
-  }
-
-  @Override
   default void signal(String signal, String requestId, @Nullable Object value) {
     plain().signal(signal, requestId, value);
-  }
-
-  @Override
-  default <R extends @Nullable Object> R update(
-      String update, Class<R> resultClass, @Nullable Object value) {
-    return plain().update(update, resultClass, value);
-  }
-
-  @Override
-  default <R extends @Nullable Object> R update(
-      String update, String requestId, Class<R> resultClass, @Nullable Object value) {
-    return plain().update(update, requestId, resultClass, value);
-  }
-
-  @Override
-  default <R extends @Nullable Object> R update(
-      String update, TypeRef<R> result, @Nullable Object value) {
-    return plain().update(update, result, value);
   }
 
   @Override
@@ -75,35 +52,14 @@ public interface ForwardingHandle<O extends @Nullable Object>
   }
 
   @Override
-  default <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
-    return plain().query(query, resultClass);
-  }
-
-  @Override
-  default <R extends @Nullable Object> R query(
-      String query, Class<R> resultClass, @Nullable Object argument) {
-    return plain().query(query, resultClass, argument);
-  }
-
-  @Override
   default <R extends @Nullable Object> R query(
       String query, TypeRef<R> result, @Nullable Object argument) {
     return plain().query(query, result, argument);
   }
 
   @Override
-  default void cancel(String reason) {
-    plain().cancel(reason);
-  }
-
-  @Override
   default void cancel(String reason, String requestId) {
     plain().cancel(reason, requestId);
-  }
-
-  @Override
-  default void terminate(String reason) {
-    plain().terminate(reason);
   }
 
   @Override

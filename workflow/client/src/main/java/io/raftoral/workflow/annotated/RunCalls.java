@@ -8,7 +8,6 @@ import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.AsyncMessages;
 import io.raftoral.workflow.weave.HandlerMethod.Kind;
 import java.io.Serializable;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -25,16 +24,6 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
 
   /** Returns the untyped handle of the run. */
   WorkflowHandle<?> plain();
-
-  @Override
-  default void signal(Entry.NoneVoid<W> signal) {
-    signal(signal, requestId());
-  }
-
-  @Override
-  default <A extends @Nullable Object> void signal(Entry.OneVoid<W, A> signal, A argument) {
-    signal(signal, requestId(), argument);
-  }
 
   @Override
   default void signal(Entry.NoneVoid<W> signal, String requestId) {
@@ -56,31 +45,6 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   default <A extends @Nullable Object, R extends @Nullable Object> R query(
       Entry.One<W, A, R> query, A argument) {
     return this.<R>sendQuery(query, argument);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <R extends @Nullable Object> R update(Entry.None<W, R> update) {
-    return update(update, requestId());
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <A extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.One<W, A, R> update, A argument) {
-    return update(update, requestId(), argument);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default void update(Entry.NoneVoid<W> update) {
-    update(update, requestId());
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <A extends @Nullable Object> void update(Entry.OneVoid<W, A> update, A argument) {
-    update(update, requestId(), argument);
   }
 
   @Override
@@ -112,13 +76,6 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   @Override
   @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object> void signal(
-      Entry.TwoVoid<W, A, B> signal, A first, B second) {
-    sendSignal(signal, requestId(), first, second);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <A extends @Nullable Object, B extends @Nullable Object> void signal(
       Entry.TwoVoid<W, A, B> signal, String requestId, A first, B second) {
     sendSignal(signal, requestId, first, second);
   }
@@ -133,13 +90,6 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   @Override
   @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
-      R update(Entry.Two<W, A, B, R> update, A first, B second) {
-    return this.<R>sendUpdate(update, requestId(), first, second);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       R update(Entry.Two<W, A, B, R> update, String requestId, A first, B second) {
     return this.<R>sendUpdate(update, requestId, first, second);
   }
@@ -147,22 +97,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   @Override
   @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object> void update(
-      Entry.TwoVoid<W, A, B> update, A first, B second) {
-    this.<@Nullable Object>sendUpdate(update, requestId(), first, second);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <A extends @Nullable Object, B extends @Nullable Object> void update(
       Entry.TwoVoid<W, A, B> update, String requestId, A first, B second) {
     this.<@Nullable Object>sendUpdate(update, requestId, first, second);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      void signal(Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third) {
-    sendSignal(signal, requestId(), first, second, third);
   }
 
   @Override
@@ -191,26 +127,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
-      R update(Entry.Three<W, A, B, C, R> update, A first, B second, C third) {
-    return this.<R>sendUpdate(update, requestId(), first, second, third);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <
-          A extends @Nullable Object,
-          B extends @Nullable Object,
-          C extends @Nullable Object,
-          R extends @Nullable Object>
       R update(Entry.Three<W, A, B, C, R> update, String requestId, A first, B second, C third) {
     return this.<R>sendUpdate(update, requestId, first, second, third);
-  }
-
-  @Override
-  @SuppressWarnings("overloads") // the method reference selects the overload
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      void update(Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third) {
-    this.<@Nullable Object>sendUpdate(update, requestId(), first, second, third);
   }
 
   @Override
@@ -279,9 +197,5 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   @SuppressWarnings("TypeParameterUnusedInFormals") // the reference's type says what it returns
   private <R extends @Nullable Object> R decodeResult(TypedHandler method, String json) {
     return method.<R>decodeResult(id(), json);
-  }
-
-  private static String requestId() {
-    return UUID.randomUUID().toString();
   }
 }

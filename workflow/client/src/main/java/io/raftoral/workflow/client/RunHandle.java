@@ -85,45 +85,8 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   }
 
   @Override
-  public void signal(String signal, @Nullable Object value) {
-    signal(signal, ProtocolClient.requestId(), value);
-  }
-
-  @Override
   public void signal(String signal, String requestId, @Nullable Object value) {
     client.signal(id, signal, requestId, json("the value of signal " + signal, value));
-  }
-
-  @Override
-  public <R extends @Nullable Object> R update(
-      String update, Class<R> resultClass, @Nullable Object value) {
-    return update(update, ProtocolClient.requestId(), resultClass, value);
-  }
-
-  @Override
-  public <R extends @Nullable Object> R update(
-      String update, String requestId, Class<R> resultClass, @Nullable Object value) {
-    String json =
-        client.update(id, update, requestId, json("the value of update " + update, value));
-    return decoded("the result of update " + update, resultClass, json);
-  }
-
-  @Override
-  public <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
-    return query(query, resultClass, null);
-  }
-
-  @Override
-  public <R extends @Nullable Object> R query(
-      String query, Class<R> resultClass, @Nullable Object argument) {
-    String json = client.query(id, query, json("the argument of query " + query, argument));
-    return decoded("the result of query " + query, resultClass, json);
-  }
-
-  @Override
-  public <R extends @Nullable Object> R update(
-      String update, TypeRef<R> result, @Nullable Object value) {
-    return update(update, ProtocolClient.requestId(), result, value);
   }
 
   @Override
@@ -177,16 +140,6 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   @Override
   public CompletableFuture<String> queryJson(String query, String json) {
     return client.queryAsync(id, query, json);
-  }
-
-  @Override
-  public void cancel(String reason) {
-    client.cancel(id, reason);
-  }
-
-  @Override
-  public void terminate(String reason) {
-    client.terminate(id, reason);
   }
 
   @Override
