@@ -41,7 +41,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,8 +72,6 @@ import org.jspecify.annotations.Nullable;
  * shadows then catch up with the executing node.
  */
 public class VirtualCluster implements AutoCloseable {
-  /** Id of the workflow that {@link #assertSurvivesCrashAtEveryStep} runs. */
-  private static final String CRASH_TEST_WORKFLOW_ID = "crash-replay";
 
   private static final Set<String> ASSUMPTION_EXCEPTIONS =
       Set.of(
@@ -836,52 +833,5 @@ public class VirtualCluster implements AutoCloseable {
       Serializable entry, String id, @Nullable Object... input) {
     AnnotatedClasses.PlainStart start = new Calls().plain(entry, input);
     return everyStepOf(start.type(), id, start.input());
-  }
-
-  /**
-   * Asserts that a workflow survives a leader crash at each of its steps. It runs the workflow on a
-   * fresh cluster without faults, and then again for each step and each of these crash points:
-   *
-   * <ul>
-   *   <li>immediately after the step is committed;
-   *   <li>after the leader has executed the next operation, such as a side effect, but before its
-   *       outcome is replicated;
-   *   <li>if the next operation is an at-most-once side effect, after its intent is committed and
-   *       its body has run, but before its outcome is replicated.
-   * </ul>
-   *
-   * <p>Every run must end like the fault-free run. This method closes the current cluster. It is
-   * shorthand for {@code everyStepOf(…).survives(Disaster.LEADER_CRASH)}; see {@link EveryStep} for
-   * other faults.
-   *
-   * @throws AssertionError if a run ends differently; the message gives the journal position, what
-   *     was recorded there, and the difference
-   */
-  public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
-      WorkflowType<I, O> type, I input) {
-    assertSurvivesCrashAtEveryStep(type, input, run -> {});
-  }
-
-  /**
-   * Asserts that a workflow class survives a leader crash at each of its steps. See {@link
-   * #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
-   */
-  public <W, I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
-      Entry.One<W, I, O> entry, I input) {
-    everyStepOf(entry, CRASH_TEST_WORKFLOW_ID, input).survives(Disaster.LEADER_CRASH);
-  }
-
-  /**
-   * Asserts that a workflow survives a leader crash at each of its steps, and applies a check to
-   * each run. See {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
-   *
-   * @param check called with each run after it has ended; it should throw if the run or its side
-   *     effects are wrong
-   */
-  public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
-      WorkflowType<I, O> type, I input, Consumer<RunDescription> check) {
-    everyStepOf(type, CRASH_TEST_WORKFLOW_ID, input)
-        .withCheck(check)
-        .survives(Disaster.LEADER_CRASH);
   }
 }

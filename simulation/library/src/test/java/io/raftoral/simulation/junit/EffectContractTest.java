@@ -420,6 +420,6 @@ class EffectContractTest {
     open(
         (input, effect) -> "paid by " + input,
         (context, effect) -> effect.withRetry(THREE_ATTEMPTS).call());
-    cluster.assertSurvivesCrashAtEveryStep(type, "card");
+    cluster.everyStepOf(type, "crash-replay", "card").survives(Disaster.LEADER_CRASH);
   }
 }

@@ -79,10 +79,11 @@ class EncryptedRunsTest {
             .valueCodec(CODEC)
             .build()
             .open();
-    cluster.assertSurvivesCrashAtEveryStep(
-        TYPE,
-        "Ada",
-        run -> assertThat(run.result()).isEqualTo("\"[receipt, drawn]child of Adaof Ada\""));
+    cluster
+        .everyStepOf(TYPE, "crash-replay", "Ada")
+        .withCheck(
+            run -> assertThat(run.result()).isEqualTo("\"[receipt, drawn]child of Adaof Ada\""))
+        .survives(Disaster.LEADER_CRASH);
   }
 
   @Test

@@ -97,17 +97,22 @@ class LostOutcomesTest {
 
   @Test
   void anEffectThatIsVerifiedHappensOnceAndItsOutcomeIsKnown() {
-    cluster.assertSurvivesCrashAtEveryStep(verifiedPost, "x", run -> assertThat(posts).hasSize(1));
+    cluster
+        .everyStepOf(verifiedPost, "crash-replay", "x")
+        .withCheck(run -> assertThat(posts).hasSize(1))
+        .survives(Disaster.LEADER_CRASH);
   }
 
   @Test
   void aLongEffectResumesFromItsProgressWithoutSkippingWork() {
-    cluster.assertSurvivesCrashAtEveryStep(
-        resumableCopy, 5, run -> assertThat(copiedParts).contains(1, 2, 3, 4, 5));
+    cluster
+        .everyStepOf(resumableCopy, "crash-replay", 5)
+        .withCheck(run -> assertThat(copiedParts).contains(1, 2, 3, 4, 5))
+        .survives(Disaster.LEADER_CRASH);
   }
 
   @Test
   void branchesAndChildrenHaveTheSameResultsWhereverTheLeaderDies() {
-    cluster.assertSurvivesCrashAtEveryStep(parentWithBranches, 2);
+    cluster.everyStepOf(parentWithBranches, "crash-replay", 2).survives(Disaster.LEADER_CRASH);
   }
 }

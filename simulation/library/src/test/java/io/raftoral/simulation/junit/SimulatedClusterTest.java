@@ -278,18 +278,23 @@ class SimulatedClusterTest {
 
   @Test
   void effectsThatRepeatUnderOneKeySurviveACrashAtEveryStep() {
-    cluster.assertSurvivesCrashAtEveryStep(
-        charging,
-        7,
-        run ->
-            assertThat((Set<String>) new TreeSet<>(charges))
-                .as("charged under three keys")
-                .hasSize(3));
+    cluster
+        .everyStepOf(charging, "crash-replay", 7)
+        .withCheck(
+            run ->
+                assertThat((Set<String>) new TreeSet<>(charges))
+                    .as("charged under three keys")
+                    .hasSize(3))
+        .survives(Disaster.LEADER_CRASH);
   }
 
   @Test
   void anUnhandledUnknownOutcomeIsReportedWithItsPosition() {
-    assertThatThrownBy(() -> cluster.assertSurvivesCrashAtEveryStep(failsOnUnknownOutcome, "news"))
+    assertThatThrownBy(
+            () ->
+                cluster
+                    .everyStepOf(failsOnUnknownOutcome, "crash-replay", "news")
+                    .survives(Disaster.LEADER_CRASH))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("workflow careless misbehaves when the leader dies at position")
         .hasMessageContaining("expected: COMPLETED \"posted news\"")
@@ -323,14 +328,16 @@ class SimulatedClusterTest {
 
   @Test
   void workflowThatHandlesTheUnknownOutcomeSurvivesACrashAtEveryStep() {
-    cluster.assertSurvivesCrashAtEveryStep(handlesUnknownOutcome, "news");
+    cluster
+        .everyStepOf(handlesUnknownOutcome, "crash-replay", "news")
+        .survives(Disaster.LEADER_CRASH);
   }
 
   @Test
   void messagesHandledWhileAwaitingBranchesAndChildrenSurviveACrashAtEveryStep() {
-    cluster.assertSurvivesCrashAtEveryStep(
-        callbackReceiver,
-        "",
-        run -> assertThat(run.result()).isEqualTo("\" branch branch, branch child\""));
+    cluster
+        .everyStepOf(callbackReceiver, "crash-replay", "")
+        .withCheck(run -> assertThat(run.result()).isEqualTo("\" branch branch, branch child\""))
+        .survives(Disaster.LEADER_CRASH);
   }
 }

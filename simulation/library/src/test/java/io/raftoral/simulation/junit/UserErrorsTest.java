@@ -308,7 +308,11 @@ class UserErrorsTest {
   @Test
   void aFaultAtEveryStepReportsDifferentEffectArguments() {
     VirtualCluster cluster = VirtualCluster.of(3).register(Payout.class).open();
-    assertThatThrownBy(() -> cluster.assertSurvivesCrashAtEveryStep(Payout::run, "a"))
+    assertThatThrownBy(
+            () ->
+                cluster
+                    .everyStepOf(Payout::run, "crash-replay", "a")
+                    .survives(Disaster.LEADER_CRASH))
         .hasMessageContaining("argument what of @SideEffect Payout.pay");
   }
 }
