@@ -169,10 +169,14 @@ final class CreateScheduleCommand implements Callable<Integer> {
     String json = Json.argument("--input", input);
     String previousDescription = "";
     ScheduleOptions options =
-        new ScheduleOptions(overlap, catchUp, headers, queue.entry())
-            .withRunTimeout(runTimeout)
-            .withStart(time("--start", start))
-            .withEnd(time("--end", end));
+        new ScheduleOptions(
+            overlap,
+            catchUp,
+            headers,
+            queue.entry(),
+            runTimeout,
+            time("--start", start),
+            time("--end", end));
     List<Instant> upcoming = List.of();
     String next;
     try (RaftoralClient cluster = client.connect()) {

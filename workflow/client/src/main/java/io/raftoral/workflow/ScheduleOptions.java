@@ -3,10 +3,7 @@ package io.raftoral.workflow;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.AbstractMap;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -19,41 +16,54 @@ import org.jspecify.annotations.Nullable;
  *     available at its due time. Times missed by more than this are skipped
  * @param headers the headers of each run, by name; see {@link StartOptions#withHeader}
  * @param queue the queue in which each run waits for a permit, or null for none
+ * @param runTimeout the {@linkplain #withRunTimeout timeout} of each run, or null for none
+ * @param start the schedule's {@linkplain #withStart start}, or null for none
+ * @param end the schedule's {@linkplain #withEnd end}, or null for none
  */
 public record ScheduleOptions(
     OverlapPolicy overlap,
     Duration catchUp,
     Map<String, String> headers,
-    @Nullable QueueEntry queue) {
+    @Nullable QueueEntry queue,
+    @Nullable Duration runTimeout,
+    @Nullable Instant start,
+    @Nullable Instant end) {
+  private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
+
   /**
    * The default options: skip due times while the previous run is open, with a catch-up window of
    * one hour.
    */
   public static final ScheduleOptions DEFAULT =
-      new ScheduleOptions(OverlapPolicy.SKIP, Duration.ofHours(1), Map.of(), null);
-
-  private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
+      new ScheduleOptions(
+          OverlapPolicy.SKIP, Duration.ofHours(1), Map.of(), null, null, null, null);
 
   /**
-   * Validates that {@code catchUp} is at least one second and that the headers are within their
-   * limits.
+   * Validates that {@code catchUp} is at least one second, and the other options as their {@code
+   * with…} methods describe.
    */
   public ScheduleOptions {
     if (catchUp.compareTo(Duration.ofSeconds(1)) < 0) {
       throw new ConfigurationException(
           "a schedule's catch-up window must be at least 1 second, but is " + catchUp);
     }
-    headers = headers instanceof HeadersWithExtras ? headers : Headers.checked(headers);
+    headers = Headers.checked(headers);
+    if (runTimeout != null && runTimeout.compareTo(Duration.ofMillis(1)) < 0) {
+      throw new ConfigurationException(
+          "a schedule's run timeout must be at least 1 ms, but is " + runTimeout);
+    }
+    start = checked("start", start);
+    end = checked("end", end);
   }
 
   /** Returns a copy with the given overlap policy. */
   public ScheduleOptions withOverlap(OverlapPolicy changed) {
-    return new ScheduleOptions(changed, catchUp, headers, queue);
+    return new ScheduleOptions(changed, catchUp, headers, queue, runTimeout, start, end);
   }
 
   /** Returns a copy with the given catch-up window. */
   public ScheduleOptions withCatchUp(Duration changed) {
-    return new ScheduleOptions(overlap, changed, headers, queue);
+    return new ScheduleOptions(overlap, changed, headers, queue, runTimeout, start, end);
   }
 
   /**
@@ -70,7 +80,7 @@ public record ScheduleOptions(
 
   /** Returns a copy with all headers replaced by the given ones. */
   public ScheduleOptions withHeaders(Map<String, String> changed) {
-    return new ScheduleOptions(overlap, catchUp, changed, queue).with(extras());
+    return new ScheduleOptions(overlap, catchUp, changed, queue, runTimeout, start, end);
   }
 
   /**
@@ -82,16 +92,7 @@ public record ScheduleOptions(
    * @throws ConfigurationException if it is shorter than one millisecond
    */
   public ScheduleOptions withRunTimeout(@Nullable Duration changed) {
-    if (changed != null && changed.compareTo(Duration.ofMillis(1)) < 0) {
-      throw new ConfigurationException(
-          "a schedule's run timeout must be at least 1 ms, but is " + changed);
-    }
-    return with(new Extras(changed, start(), end()));
-  }
-
-  /** Returns the {@linkplain #withRunTimeout timeout} of each run, or null if there is none. */
-  public @Nullable Duration runTimeout() {
-    return extras().runTimeout;
+    return new ScheduleOptions(overlap, catchUp, headers, queue, changed, start, end);
   }
 
   /**
@@ -103,12 +104,7 @@ public record ScheduleOptions(
    * @throws ConfigurationException unless it is in the years 1970 to 9999
    */
   public ScheduleOptions withStart(@Nullable Instant changed) {
-    return with(new Extras(runTimeout(), checked("start", changed), end()));
-  }
-
-  /** Returns the schedule's {@linkplain #withStart start}, or null if there is none. */
-  public @Nullable Instant start() {
-    return extras().start;
+    return new ScheduleOptions(overlap, catchUp, headers, queue, runTimeout, changed, end);
   }
 
   /**
@@ -119,12 +115,7 @@ public record ScheduleOptions(
    * @throws ConfigurationException unless it is in the years 1970 to 9999
    */
   public ScheduleOptions withEnd(@Nullable Instant changed) {
-    return with(new Extras(runTimeout(), start(), checked("end", changed)));
-  }
-
-  /** Returns the schedule's {@linkplain #withEnd end}, or null if there is none. */
-  public @Nullable Instant end() {
-    return extras().end;
+    return new ScheduleOptions(overlap, catchUp, headers, queue, runTimeout, start, changed);
   }
 
   private static @Nullable Instant checked(String name, @Nullable Instant time) {
@@ -133,24 +124,6 @@ public record ScheduleOptions(
           "a schedule's " + name + " must be in the years 1970 to 9999, but is " + time);
     }
     return time == null ? null : time.truncatedTo(ChronoUnit.MILLIS);
-  }
-
-  private Extras extras() {
-    return headers instanceof HeadersWithExtras both ? both.extras : Extras.NONE;
-  }
-
-  private ScheduleOptions with(Extras changed) {
-    return new ScheduleOptions(
-        overlap,
-        catchUp,
-        changed.equals(Extras.NONE) ? headers() : new HeadersWithExtras(headers(), changed),
-        queue);
-  }
-
-  /** Returns the headers of each run. */
-  @Override
-  public Map<String, String> headers() {
-    return headers instanceof HeadersWithExtras both ? both.headers : headers;
   }
 
   /**
@@ -162,7 +135,7 @@ public record ScheduleOptions(
    *     UNKNOWN_WORKFLOW} if the queue does not exist
    */
   public ScheduleOptions withQueue(QueueEntry changed) {
-    return new ScheduleOptions(overlap, catchUp, headers, changed);
+    return new ScheduleOptions(overlap, catchUp, headers, changed, runTimeout, start, end);
   }
 
   /**
@@ -173,45 +146,9 @@ public record ScheduleOptions(
   public String toString() {
     String more = headers.isEmpty() ? "" : ", headers=" + headers;
     more += queue == null ? "" : ", queue=" + queue;
-    more += runTimeout() == null ? "" : ", runTimeout=" + runTimeout();
-    more += start() == null ? "" : ", start=" + start();
-    more += end() == null ? "" : ", end=" + end();
+    more += runTimeout == null ? "" : ", runTimeout=" + runTimeout;
+    more += start == null ? "" : ", start=" + start;
+    more += end == null ? "" : ", end=" + end;
     return "ScheduleOptions[overlap=" + overlap + ", catchUp=" + catchUp + more + "]";
-  }
-
-  @Override
-  public boolean equals(@Nullable Object other) {
-    return other instanceof ScheduleOptions that
-        && overlap == that.overlap
-        && catchUp.equals(that.catchUp)
-        && headers.equals(that.headers)
-        && Objects.equals(queue, that.queue)
-        && extras().equals(that.extras());
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(overlap, catchUp, headers, queue, runTimeout(), start(), end());
-  }
-
-  private record Extras(
-      @Nullable Duration runTimeout, @Nullable Instant start, @Nullable Instant end) {
-    static final Extras NONE = new Extras(null, null, null);
-  }
-
-  /** Stores further options. Another record component would break applications' record patterns. */
-  private static final class HeadersWithExtras extends AbstractMap<String, String> {
-    private final Map<String, String> headers;
-    private final Extras extras;
-
-    HeadersWithExtras(Map<String, String> headers, Extras extras) {
-      this.headers = headers;
-      this.extras = extras;
-    }
-
-    @Override
-    public Set<Map.Entry<String, String>> entrySet() {
-      return headers.entrySet();
-    }
   }
 }

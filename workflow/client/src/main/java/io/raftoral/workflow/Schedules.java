@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Every modifying method returns once the change is committed, and can be retried.
  */
 public interface Schedules {
-
   /**
    * Creates a schedule. Does nothing if an identical schedule with this ID exists.
    *
@@ -38,107 +37,14 @@ public interface Schedules {
 
   /**
    * Creates a schedule from a reference to a workflow's entry method, such as {@code Cleanup::run}.
-   * The compiler checks the input type.
+   * The method has one parameter and a result. For other entry methods, use {@code put}.
    */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, R extends @Nullable Object> void create(
       String id,
       ScheduleTiming timing,
       Entry.One<W, A, R> entry,
       A input,
       ScheduleOptions options) {
-    createOf(id, timing, options, entry, input);
-  }
-
-  /** Creates a schedule for a void entry method with one parameter. */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W, A extends @Nullable Object> void create(
-      String id,
-      ScheduleTiming timing,
-      Entry.OneVoid<W, A> entry,
-      A input,
-      ScheduleOptions options) {
-    createOf(id, timing, options, entry, input);
-  }
-
-  /** Creates a schedule for an entry method with no parameters. */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W, R extends @Nullable Object> void create(
-      String id, ScheduleTiming timing, Entry.None<W, R> entry, ScheduleOptions options) {
-    createOf(id, timing, options, entry);
-  }
-
-  /** Creates a schedule for an entry method with two parameters. */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
-      void create(
-          String id,
-          ScheduleTiming timing,
-          Entry.Two<W, A, B, R> entry,
-          A first,
-          B second,
-          ScheduleOptions options) {
-    createOf(id, timing, options, entry, first, second);
-  }
-
-  /** Creates a schedule for an entry method with three parameters. */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <
-          W,
-          A extends @Nullable Object,
-          B extends @Nullable Object,
-          C extends @Nullable Object,
-          R extends @Nullable Object>
-      void create(
-          String id,
-          ScheduleTiming timing,
-          Entry.Three<W, A, B, C, R> entry,
-          A first,
-          B second,
-          C third,
-          ScheduleOptions options) {
-    createOf(id, timing, options, entry, first, second, third);
-  }
-
-  /** Creates a schedule for a void entry method with no parameters. */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W> void create(
-      String id, ScheduleTiming timing, Entry.NoneVoid<W> entry, ScheduleOptions options) {
-    createOf(id, timing, options, entry);
-  }
-
-  /** Creates a schedule for a void entry method with two parameters. */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W, A extends @Nullable Object, B extends @Nullable Object> void create(
-      String id,
-      ScheduleTiming timing,
-      Entry.TwoVoid<W, A, B> entry,
-      A first,
-      B second,
-      ScheduleOptions options) {
-    createOf(id, timing, options, entry, first, second);
-  }
-
-  /** Creates a schedule for a void entry method with three parameters. */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      void create(
-          String id,
-          ScheduleTiming timing,
-          Entry.ThreeVoid<W, A, B, C> entry,
-          A first,
-          B second,
-          C third,
-          ScheduleOptions options) {
-    createOf(id, timing, options, entry, first, second, third);
-  }
-
-  private void createOf(
-      String id,
-      ScheduleTiming timing,
-      ScheduleOptions options,
-      Serializable entry,
-      @Nullable Object... input) {
     AnnotatedClasses.PlainStart start = Providers.annotated().plain(entry, input);
     create(id, timing, start.type(), start.input(), options);
   }

@@ -54,7 +54,9 @@ class ScheduleWarningsTest {
             .withCatchUp(TIMEOUT);
 
     assertThat(options.runTimeout()).isEqualTo(TIMEOUT);
-    assertThat(new ScheduleOptions(options.overlap(), options.catchUp(), options.headers(), null))
+    assertThat(
+            new ScheduleOptions(
+                options.overlap(), options.catchUp(), options.headers(), null, null, null, null))
         .isEqualTo(options.withRunTimeout(null))
         .isNotEqualTo(options);
     assertThatThrownBy(() -> options.withRunTimeout(Duration.ofNanos(1)))

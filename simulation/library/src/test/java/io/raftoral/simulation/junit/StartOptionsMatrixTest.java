@@ -153,7 +153,13 @@ class StartOptionsMatrixTest {
       case SCHEDULE -> {
         ScheduleOptions scheduleOptions =
             new ScheduleOptions(
-                ScheduleOptions.DEFAULT.overlap(), TIMEOUT, options.headers(), options.queue());
+                ScheduleOptions.DEFAULT.overlap(),
+                TIMEOUT,
+                options.headers(),
+                options.queue(),
+                null,
+                null,
+                null);
         client.schedules().create(id, ScheduleTiming.every(DELAY), PROBE, "in", scheduleOptions);
         cluster.advance(DELAY.plus(SHORT_WAIT));
         return client.schedules().describe(id).lastWorkflowId();

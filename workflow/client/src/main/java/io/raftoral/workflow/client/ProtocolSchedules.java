@@ -261,14 +261,13 @@ public final class ProtocolSchedules implements Schedules {
         Payloads.text(schedule.input()),
         schedule.timing(),
         new ScheduleOptions(
-                schedule.overlap(),
-                Duration.ofMillis(schedule.catchUpMs()),
-                schedule.headers(),
-                schedule.queue())
-            .withRunTimeout(
-                schedule.runTimeoutMs() > 0 ? Duration.ofMillis(schedule.runTimeoutMs()) : null)
-            .withStart(schedule.window().start())
-            .withEnd(schedule.window().end()),
+            schedule.overlap(),
+            Duration.ofMillis(schedule.catchUpMs()),
+            schedule.headers(),
+            schedule.queue(),
+            schedule.runTimeoutMs() > 0 ? Duration.ofMillis(schedule.runTimeoutMs()) : null,
+            schedule.window().start(),
+            schedule.window().end()),
         Instant.ofEpochMilli(schedule.createdMs()),
         progress.paused(),
         time(progress.nextMs()),

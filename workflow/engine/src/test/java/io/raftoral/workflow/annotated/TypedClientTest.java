@@ -469,8 +469,8 @@ class TypedClientTest {
       Schedules schedules = client.schedules();
       ScheduleTiming yearly = ScheduleTiming.cron("0 0 1 1 *", ZoneOffset.UTC);
       Instant from = Instant.parse("2020-01-01T00:00:00Z");
-      schedules.create("none", yearly, Nothing::go, ScheduleOptions.DEFAULT);
-      schedules.create(
+      schedules.put("none", yearly, Nothing::go, ScheduleOptions.DEFAULT);
+      schedules.put(
           "two", yearly, Several::run, List.of(new Order("x", 2)), 3, ScheduleOptions.DEFAULT);
       schedules.put("three", yearly, Three::run, "a", 1, 'c', ScheduleOptions.DEFAULT);
       schedules.put("three", yearly, Three::run, "b", 2, 'd', ScheduleOptions.DEFAULT);
@@ -483,7 +483,7 @@ class TypedClientTest {
       assertThat(client.find(Three.class, "three@" + from).<String>result(MAX_WAIT))
           .isEqualTo("due b2d");
       assertThatThrownBy(
-              () -> schedules.create("three", yearly, Nothing::go, ScheduleOptions.DEFAULT))
+              () -> schedules.create("three", yearly, "Nothing", "null", ScheduleOptions.DEFAULT))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("already exists; replace it");
       schedules.put("three", yearly, Nothing::go, ScheduleOptions.DEFAULT);
