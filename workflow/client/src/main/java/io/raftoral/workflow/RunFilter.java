@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,76 +83,28 @@ public record RunFilter(
    * defaults to its simple name. Null selects all types.
    */
   public RunFilter withType(@Nullable String name) {
-    return new RunFilter(
-        name,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.type = name);
   }
 
   /** Returns a copy that selects runs with the given status; null for any. */
   public RunFilter withStatus(@Nullable RunStatus wanted) {
-    return new RunFilter(
-        type,
-        wanted,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.status = wanted);
   }
 
   /**
    * Returns a copy that selects runs started in {@code [from, before)}. A null bound is unlimited.
    */
   public RunFilter withStarted(@Nullable Instant from, @Nullable Instant before) {
-    return new RunFilter(
-        type,
-        status,
-        from,
-        before,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(
+        copy -> {
+          copy.startedFrom = from;
+          copy.startedBefore = before;
+        });
   }
 
   /** Returns a copy with all variable conditions replaced by the given ones. */
   public RunFilter withVariables(List<VariableCondition> conditions) {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        conditions,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.variables = conditions);
   }
 
   /**
@@ -175,38 +128,12 @@ public record RunFilter(
    * Returns a copy that requests the page with the given token, or the first page if it is empty.
    */
   public RunFilter withPageToken(String token) {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        token,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.pageToken = token);
   }
 
   /** Returns a copy with the given page size. */
   public RunFilter withPageSize(int size) {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        size,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.pageSize = size);
   }
 
   /**
@@ -214,20 +141,7 @@ public record RunFilter(
    * {@link RunActivity#stuckSince}.
    */
   public RunFilter withStuckFor(Duration time) {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        time,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.stuckFor = time);
   }
 
   /**
@@ -235,20 +149,7 @@ public record RunFilter(
    * continue-as-new, restarts and ID reuse.
    */
   public RunFilter withWorkflowId(String id) {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        id,
-        diverged,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.workflowId = id);
   }
 
   /**
@@ -256,38 +157,12 @@ public record RunFilter(
    * RunDescription#divergences}.
    */
   public RunFilter withDiverged() {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        true,
-        newest,
-        changed,
-        unchanged);
+    return with(copy -> copy.diverged = true);
   }
 
   /** Returns a copy that selects only the latest run of each workflow ID. */
   public RunFilter withNewest() {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        true,
-        changed,
-        unchanged);
+    return with(copy -> copy.newest = true);
   }
 
   /**
@@ -295,20 +170,7 @@ public record RunFilter(
    * WorkflowContext#changed code change}. While any exist, the version check must stay in the code.
    */
   public RunFilter withChanged(String changeId) {
-    return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changeId,
-        unchanged);
+    return with(copy -> copy.changed = changeId);
   }
 
   /**
@@ -325,19 +187,42 @@ public record RunFilter(
    * has reached the change yet.
    */
   public RunFilter withUnchanged(String changeId) {
+    return with(copy -> copy.unchanged = changeId);
+  }
+
+  private RunFilter with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
     return new RunFilter(
-        type,
-        status,
-        startedFrom,
-        startedBefore,
-        variables,
-        pageSize,
-        pageToken,
-        stuckFor,
-        workflowId,
-        diverged,
-        newest,
-        changed,
-        changeId);
+        copy.type,
+        copy.status,
+        copy.startedFrom,
+        copy.startedBefore,
+        copy.variables,
+        copy.pageSize,
+        copy.pageToken,
+        copy.stuckFor,
+        copy.workflowId,
+        copy.diverged,
+        copy.newest,
+        copy.changed,
+        copy.unchanged);
+  }
+
+  /** The components, while a {@code with…} method changes them. */
+  private final class Copy {
+    @Nullable String type = type();
+    @Nullable RunStatus status = status();
+    @Nullable Instant startedFrom = startedFrom();
+    @Nullable Instant startedBefore = startedBefore();
+    List<VariableCondition> variables = variables();
+    int pageSize = pageSize();
+    String pageToken = pageToken();
+    @Nullable Duration stuckFor = stuckFor();
+    @Nullable String workflowId = workflowId();
+    boolean diverged = diverged();
+    boolean newest = newest();
+    @Nullable String changed = changed();
+    @Nullable String unchanged = unchanged();
   }
 }

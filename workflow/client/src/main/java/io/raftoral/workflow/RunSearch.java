@@ -2,6 +2,7 @@ package io.raftoral.workflow;
 
 import java.time.Instant;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,18 +96,7 @@ public record RunSearch(
 
   /** Returns a copy with the given filter. */
   public RunSearch withFilter(RunFilter changed) {
-    return new RunSearch(
-        changed,
-        statuses,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        parent,
-        order,
-        text,
-        failure,
-        dueBefore,
-        groupBy);
+    return with(copy -> copy.filter = changed);
   }
 
   /**
@@ -114,34 +104,12 @@ public record RunSearch(
    * empty.
    */
   public RunSearch withStatuses(Set<RunStatus> changed) {
-    return new RunSearch(
-        filter,
-        changed,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        parent,
-        order,
-        text,
-        failure,
-        dueBefore,
-        groupBy);
+    return with(copy -> copy.statuses = changed);
   }
 
   /** Returns a copy that selects runs whose workflow ID starts with the given prefix. */
   public RunSearch withIdPrefix(String changed) {
-    return new RunSearch(
-        filter,
-        statuses,
-        changed,
-        endedFrom,
-        endedBefore,
-        parent,
-        order,
-        text,
-        failure,
-        dueBefore,
-        groupBy);
+    return with(copy -> copy.idPrefix = changed);
   }
 
   /**
@@ -149,18 +117,7 @@ public record RunSearch(
    * string.
    */
   public RunSearch withText(String changed) {
-    return new RunSearch(
-        filter,
-        statuses,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        parent,
-        order,
-        changed,
-        failure,
-        dueBefore,
-        groupBy);
+    return with(copy -> copy.text = changed);
   }
 
   /**
@@ -168,18 +125,7 @@ public record RunSearch(
    * number matches only the same number, and {@code #} matches any number or ID.
    */
   public RunSearch withFailure(String changed) {
-    return new RunSearch(
-        filter,
-        statuses,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        parent,
-        order,
-        text,
-        changed,
-        dueBefore,
-        groupBy);
+    return with(copy -> copy.failure = changed);
   }
 
   /**
@@ -187,76 +133,67 @@ public record RunSearch(
    * unlimited.
    */
   public RunSearch withEnded(@Nullable Instant from, @Nullable Instant before) {
-    return new RunSearch(
-        filter, statuses, idPrefix, from, before, parent, order, text, failure, dueBefore, groupBy);
+    return with(
+        copy -> {
+          copy.endedFrom = from;
+          copy.endedBefore = before;
+        });
   }
 
   /** Returns a copy that selects the children of the given workflow. */
   public RunSearch withParent(String id) {
-    return new RunSearch(
-        filter,
-        statuses,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        id,
-        order,
-        text,
-        failure,
-        dueBefore,
-        groupBy);
+    return with(copy -> copy.parent = id);
   }
 
   /** Returns a copy with the given sort order. */
   public RunSearch withOrder(Order changed) {
-    return new RunSearch(
-        filter,
-        statuses,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        parent,
-        changed,
-        text,
-        failure,
-        dueBefore,
-        groupBy);
+    return with(copy -> copy.order = changed);
   }
 
   /** Returns a copy that selects open runs that are due to resume before the given time. */
   public RunSearch withDueBefore(@Nullable Instant time) {
-    return new RunSearch(
-        filter,
-        statuses,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        parent,
-        order,
-        text,
-        failure,
-        time,
-        groupBy);
+    return with(copy -> copy.dueBefore = time);
   }
 
   /** Returns a copy that also counts matches by the values of the named attribute. */
   public RunSearch withGroupBy(String name) {
-    return new RunSearch(
-        filter,
-        statuses,
-        idPrefix,
-        endedFrom,
-        endedBefore,
-        parent,
-        order,
-        text,
-        failure,
-        dueBefore,
-        name);
+    return with(copy -> copy.groupBy = name);
   }
 
   /** Returns a copy that requests the page after {@code page}. */
   public RunSearch after(RunMatches page) {
     return withFilter(filter.withPageToken(page.nextPageToken()));
+  }
+
+  private RunSearch with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
+    return new RunSearch(
+        copy.filter,
+        copy.statuses,
+        copy.idPrefix,
+        copy.endedFrom,
+        copy.endedBefore,
+        copy.parent,
+        copy.order,
+        copy.text,
+        copy.failure,
+        copy.dueBefore,
+        copy.groupBy);
+  }
+
+  /** The components, while a {@code with…} method changes them. */
+  private final class Copy {
+    RunFilter filter = filter();
+    Set<RunStatus> statuses = statuses();
+    String idPrefix = idPrefix();
+    @Nullable Instant endedFrom = endedFrom();
+    @Nullable Instant endedBefore = endedBefore();
+    String parent = parent();
+    Order order = order();
+    String text = text();
+    String failure = failure();
+    @Nullable Instant dueBefore = dueBefore();
+    String groupBy = groupBy();
   }
 }
