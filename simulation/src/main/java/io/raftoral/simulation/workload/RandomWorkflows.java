@@ -666,25 +666,25 @@ public final class RandomWorkflows implements EngineWorkload {
       }
 
       @Override
-      public void runBlocked(String name, String workflowId, String problem) {
-        if (capabilities.isScarce() && problem.startsWith("no node is up that can run")) {
+      public void runBlocked(String name, String workflowId, RunProblem problem) {
+        if (capabilities.isScarce() && problem.message().startsWith("no node is up that can run")) {
           return; // It must resume once such a node is up.
         }
-        if (deployments != null && deployments.mayBlock(workflowId, problem)) {
+        if (deployments != null && deployments.mayBlock(workflowId, problem.message())) {
           return;
         }
-        if (PoisonEffects.isQuarantine(problem)) {
+        if (PoisonEffects.isQuarantine(problem.message())) {
           poison.quarantined(node, workflowId);
           return;
         }
-        if (problem.contains("simulated disk")) {
+        if (problem.message().contains("simulated disk")) {
           return; // The thread hit the disk failure that stops its node.
         }
         cluster.violated(
             Invariant.I9_JOURNAL,
             node,
             "every replica of " + workflowId + " to do what the journal says",
-            problem);
+            problem.message());
       }
 
       @Override

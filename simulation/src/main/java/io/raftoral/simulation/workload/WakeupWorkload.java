@@ -17,6 +17,7 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
@@ -254,9 +255,10 @@ public final class WakeupWorkload implements EngineWorkload {
   public NodeListener listener(int node) {
     return new NodeListener() {
       @Override
-      public void runBlocked(String name, String workflowId, String problem) {
-        if (!problem.contains("simulated disk")) {
-          cluster.violated(Invariant.I9_JOURNAL, node, workflowId + " not to be blocked", problem);
+      public void runBlocked(String name, String workflowId, RunProblem problem) {
+        if (!problem.message().contains("simulated disk")) {
+          cluster.violated(
+              Invariant.I9_JOURNAL, node, workflowId + " not to be blocked", problem.message());
         }
       }
     };

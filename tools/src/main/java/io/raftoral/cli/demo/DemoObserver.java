@@ -1,6 +1,7 @@
 package io.raftoral.cli.demo;
 
 import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.RunProblem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -115,8 +116,8 @@ final class DemoObserver {
     }
 
     @Override
-    public void runBlocked(String node, String workflowId, String problem) {
-      problem(workflowId + " is blocked on " + node + ": " + problem);
+    public void runBlocked(String node, String workflowId, RunProblem problem) {
+      problem(workflowId + " is blocked on " + node + ": " + problem.message());
     }
 
     @Override

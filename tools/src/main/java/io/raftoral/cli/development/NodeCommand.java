@@ -19,6 +19,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ReplayCheck;
+import io.raftoral.workflow.RunProblem;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -367,8 +368,8 @@ final class NodeCommand implements Callable<Integer> {
     }
 
     @Override
-    public void runBlocked(String node, String workflowId, String problem) {
-      LOG.error("{} is blocked on run {}: {}", node, workflowId, problem);
+    public void runBlocked(String node, String workflowId, RunProblem problem) {
+      LOG.error("{} is blocked on run {}: {}", node, workflowId, problem.message());
     }
 
     @Override

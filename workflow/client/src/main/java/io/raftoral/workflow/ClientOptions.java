@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param timeout the default total timeout of a request; must be positive
  * @param cluster the expected cluster name, which guards against connecting to the wrong cluster;
  *     empty to accept any
- * @param tls the certificate files; null for plaintext, or if {@code certificates} comes from
- *     another source
  * @param insecure whether to allow unencrypted connections to other hosts; not needed on loopback
  * @param interceptors the interceptors for the client's calls; the first is outermost
  * @param certificates the source of certificates, whether files or another source; null for
@@ -26,7 +24,6 @@ public record ClientOptions(
     List<String> addresses,
     Duration timeout,
     String cluster,
-    @Nullable Tls tls,
     boolean insecure,
     List<ClientInterceptor> interceptors,
     @Nullable TlsSource certificates,
@@ -38,7 +35,6 @@ public record ClientOptions(
   public ClientOptions {
     addresses = List.copyOf(addresses);
     interceptors = List.copyOf(interceptors);
-    certificates = certificates == null ? tls : certificates;
     if (addresses.isEmpty()) {
       throw new ConfigurationException(
           "no node address was given: specify at least one, such as 127.0.0.1:7101");
@@ -60,30 +56,25 @@ public record ClientOptions(
    * check.
    */
   public static ClientOptions of(List<String> addresses) {
-    return new ClientOptions(addresses, DEFAULT_TIMEOUT, "", null, false, List.of(), null, null);
+    return new ClientOptions(addresses, DEFAULT_TIMEOUT, "", false, List.of(), null, null);
   }
 
   /** Returns a copy with the given request timeout. */
   public ClientOptions withTimeout(Duration newTimeout) {
     return new ClientOptions(
-        addresses, newTimeout, cluster, tls, insecure, interceptors, certificates, valueCodec);
+        addresses, newTimeout, cluster, insecure, interceptors, certificates, valueCodec);
   }
 
   /** Returns a copy that connects only to the cluster with the given name. */
   public ClientOptions withCluster(String newCluster) {
     return new ClientOptions(
-        addresses, timeout, newCluster, tls, insecure, interceptors, certificates, valueCodec);
+        addresses, timeout, newCluster, insecure, interceptors, certificates, valueCodec);
   }
 
   /** Returns a copy that allows or forbids unencrypted connections to other hosts. */
   public ClientOptions withInsecure(boolean newInsecure) {
     return new ClientOptions(
-        addresses, timeout, cluster, tls, newInsecure, interceptors, certificates, valueCodec);
-  }
-
-  /** Returns a copy that uses mutual TLS with the given certificate files, or plaintext if null. */
-  public ClientOptions withTls(@Nullable Tls newTls) {
-    return withTls((TlsSource) newTls);
+        addresses, timeout, cluster, newInsecure, interceptors, certificates, valueCodec);
   }
 
   /**
@@ -91,9 +82,8 @@ public record ClientOptions(
    * or files, or plaintext if null.
    */
   public ClientOptions withTls(@Nullable TlsSource source) {
-    Tls files = source instanceof Tls given ? given : null;
     return new ClientOptions(
-        addresses, timeout, cluster, files, insecure, interceptors, source, valueCodec);
+        addresses, timeout, cluster, insecure, interceptors, source, valueCodec);
   }
 
   /** Returns a copy with an additional interceptor. The first one added is outermost. */
@@ -102,7 +92,6 @@ public record ClientOptions(
         addresses,
         timeout,
         cluster,
-        tls,
         insecure,
         Stream.concat(interceptors.stream(), Stream.of(added)).toList(),
         certificates,
@@ -115,6 +104,6 @@ public record ClientOptions(
    */
   public ClientOptions withValueCodec(@Nullable ValueCodec codec) {
     return new ClientOptions(
-        addresses, timeout, cluster, tls, insecure, interceptors, certificates, codec);
+        addresses, timeout, cluster, insecure, interceptors, certificates, codec);
   }
 }

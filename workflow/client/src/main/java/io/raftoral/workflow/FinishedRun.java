@@ -49,17 +49,13 @@ public interface FinishedRun {
   long parentRun();
 
   /** Returns the run that this one replaced by a restart or continue-as-new; 0 if there is none. */
-  default long previousRun() {
-    return 0;
-  }
+  long previousRun();
 
   /**
    * Identifies the latest restore of the exporting cluster, usually by its {@link Backup#id}; null
    * if the cluster was never restored.
    */
-  default @Nullable String restoredFrom() {
-    return null;
-  }
+  @Nullable String restoredFrom();
 
   /** Returns the run's headers. */
   Map<String, String> headers();

@@ -16,7 +16,5 @@ public interface HistoryDetails {
    *
    * @param entry an entry of this page
    */
-  default Optional<String> worker(HistoryEntry entry) {
-    return Optional.empty();
-  }
+  Optional<String> worker(HistoryEntry entry);
 }

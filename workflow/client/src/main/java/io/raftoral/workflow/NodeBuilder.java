@@ -229,14 +229,6 @@ public final class NodeBuilder {
   }
 
   /**
-   * Enables mutual TLS for all connections, using the given certificate files; see {@link
-   * #tls(Path)}.
-   */
-  public NodeBuilder tls(Tls files) {
-    return tls((TlsSource) files);
-  }
-
-  /**
    * Enables mutual TLS for all connections, using certificates from a key store, an {@code
    * SSLContext} or files.
    */

@@ -6,23 +6,13 @@ import java.time.Instant;
 /**
  * A workflow type that is {@linkplain RaftoralClient#pauseType paused}, or whose held steps are
  * still being released.
+ *
+ * @param type the name of the workflow type
+ * @param since when the pause began, in cluster time
+ * @param heldSteps how many side effects and tasks wait because of the pause
+ * @param isResuming whether the type has been resumed, so that the held steps are starting
+ * @param rate how many held steps start per {@code period} while resuming; 0 for unlimited
+ * @param period the period of the {@code rate}
  */
-public interface PausedType {
-  /** Returns the name of the workflow type. */
-  String type();
-
-  /** Returns when the pause began, in cluster time. */
-  Instant since();
-
-  /** Returns how many side effects and tasks wait because of the pause. */
-  long heldSteps();
-
-  /** Returns whether the type has been resumed, so that the held steps are starting. */
-  boolean isResuming();
-
-  /** Returns how many held steps start per {@link #period} while resuming; 0 for unlimited. */
-  int rate();
-
-  /** Returns the period of the {@link #rate}. */
-  Duration period();
-}
+public record PausedType(
+    String type, Instant since, long heldSteps, boolean isResuming, int rate, Duration period) {}

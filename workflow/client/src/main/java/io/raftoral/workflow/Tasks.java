@@ -124,16 +124,16 @@ public interface Tasks {
   Receipt complete(String execution, String resultJson);
 
   /** Ends an execution with a failure. */
-  Receipt fail(String execution, TaskFailure failure);
+  default Receipt fail(String execution, TaskFailure failure) {
+    return fail(execution, failure, List.of());
+  }
 
   /**
    * Ends an execution with a failure and its stack trace.
    *
    * @param stack the frames, innermost first. The first 12 are kept, and are never encrypted
    */
-  default Receipt fail(String execution, TaskFailure failure, List<String> stack) {
-    return fail(execution, failure);
-  }
+  Receipt fail(String execution, TaskFailure failure, List<String> stack);
 
   /**
    * Reports how many of a worker's handlers still run although their executions have ended. {@link
@@ -142,7 +142,7 @@ public interface Tasks {
    * @param hung whether these handlers occupy all of the worker's capacity, so that it does not
    *     count as a worker for its tasks
    */
-  default void reportAbandoned(String worker, List<String> names, int handlers, boolean hung) {}
+  void reportAbandoned(String worker, List<String> names, int handlers, boolean hung);
 
   /**
    * Gives back an execution that the worker never started. Another worker receives the task, in the
@@ -155,7 +155,5 @@ public interface Tasks {
    * task, in the same attempt. If every connected worker declines, the attempt fails with {@code
    * failure}.
    */
-  default Receipt decline(String execution, TaskFailure failure) {
-    return fail(execution, failure);
-  }
+  Receipt decline(String execution, TaskFailure failure);
 }

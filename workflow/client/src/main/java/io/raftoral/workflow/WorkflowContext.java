@@ -28,7 +28,6 @@ import org.slf4j.Logger;
  * <p>Prefer an annotated class, which calls the static methods of {@link Workflow}.
  */
 public interface WorkflowContext {
-
   /** Returns the workflow ID with which the run was started. */
   String workflowId();
 
@@ -280,10 +279,8 @@ public interface WorkflowContext {
    * @throws RefusedException if no version is registered on every member, or if this run already
    *     started a child with this ID and a different input
    */
-  default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
-      WorkflowType<I, O> type, String id, I input) {
-    return startChild(type, id, input, ParentClosePolicy.TERMINATE);
-  }
+  <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input);
 
   /**
    * Starts a child workflow with a policy that determines what happens to it if this run ends
@@ -305,10 +302,8 @@ public interface WorkflowContext {
    * Starts a child workflow that waits in a queue, and otherwise behaves as in {@link
    * #startChild(WorkflowType, String, Object)}.
    */
-  default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
-      WorkflowType<I, O> type, String id, I input, QueueEntry queue) {
-    return startChild(type, id, input, ParentClosePolicy.TERMINATE, queue);
-  }
+  <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input, QueueEntry queue);
 
   /**
    * Sends a signal to the current run of a workflow ID, exactly once. The signals of one branch

@@ -19,6 +19,7 @@ import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
@@ -316,9 +317,9 @@ final class RestorableCluster implements EngineSetup, Requester {
   public NodeListener listener(int node) {
     return new NodeListener() {
       @Override
-      public void runBlocked(String name, String workflowId, String problem) {
-        if (!problem.startsWith("no node is up")) {
-          blocked.add(name + ", " + workflowId + ": " + problem);
+      public void runBlocked(String name, String workflowId, RunProblem problem) {
+        if (!problem.message().startsWith("no node is up")) {
+          blocked.add(name + ", " + workflowId + ": " + problem.message());
         }
       }
     };

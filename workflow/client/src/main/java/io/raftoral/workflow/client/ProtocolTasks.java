@@ -431,11 +431,6 @@ final class ProtocolTasks implements Tasks {
   }
 
   @Override
-  public Receipt fail(String execution, TaskFailure failure) {
-    return fail(execution, failure, List.of());
-  }
-
-  @Override
   public Receipt fail(String execution, TaskFailure failure, List<String> stack) {
     return report(failureReport(execution, failure, stack));
   }

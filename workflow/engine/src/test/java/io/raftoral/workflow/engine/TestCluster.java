@@ -18,6 +18,7 @@ import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
@@ -209,8 +210,8 @@ final class TestCluster {
       }
 
       @Override
-      public void runBlocked(String node, String workflowId, String problem) {
-        blocked.add(problem);
+      public void runBlocked(String node, String workflowId, RunProblem problem) {
+        blocked.add(problem.message());
       }
     }
   }

@@ -17,6 +17,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
@@ -348,8 +349,8 @@ class VirtualThreadsTest {
                 runtimeDecorator.apply(runtime),
                 new NodeListener() {
                   @Override
-                  public void runBlocked(String node, String workflowId, String problem) {
-                    failures.add(new AssertionError(problem));
+                  public void runBlocked(String node, String workflowId, RunProblem problem) {
+                    failures.add(new AssertionError(problem.message()));
                   }
                 });
         engines.add(engine);
