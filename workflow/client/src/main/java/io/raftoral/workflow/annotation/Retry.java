@@ -8,6 +8,9 @@ import java.lang.annotation.Target;
 /**
  * Configures the retry policy of a side effect. The attempt count and backoff timers survive
  * failover.
+ *
+ * <p>A stated policy replaces the whole {@linkplain SideEffect#retry default policy}, so its
+ * unstated options mean what is described here.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -17,28 +20,34 @@ public @interface Retry {
   int attempts();
 
   /**
-   * The delay after the first failure, such as {@code 1s}. It doubles after each further failure.
+   * If unstated, the delay after the first failure is one second. The value is a duration such as
+   * {@code 500ms}. The delay doubles after each further failure.
    */
   String backoff() default "1s";
 
   /**
-   * The maximum delay between attempts. Defaults to one minute, or to {@link #backoff} if that is
-   * longer.
+   * If unstated or empty, the maximum delay between attempts is one minute, or {@link #backoff} if
+   * that is longer.
    */
   String maxBackoff() default "";
 
-  /** The exception types that are never retried. */
+  /**
+   * If unstated, only {@link SideEffect#notOn} excludes exceptions from retries. The types listed
+   * here are never retried either.
+   */
   Class<? extends Throwable>[] notOn() default {};
 
   /**
-   * The exception types that prove the side effect was not performed. An at-most-once side effect
-   * is retried only after one of these.
+   * If unstated, only {@link SideEffect#notExecutedOn} lists the exceptions that prove that the
+   * side effect was not performed. The types listed here add to those. An at-most-once side effect
+   * is retried only after one of them.
    */
   Class<? extends Throwable>[] notExecutedOn() default {};
 
   /**
-   * Whether the step waits for an operator after its last attempt, instead of failing; see {@link
-   * io.raftoral.workflow.Effect#thenWait}. Cannot be combined with a total timeout.
+   * If unstated, the step fails after its last attempt, unlike a step with the default policy. Set
+   * this to wait for an operator instead; see {@link io.raftoral.workflow.Effect#thenWait}. Cannot
+   * be combined with a total timeout.
    */
   boolean thenWait() default false;
 }

@@ -14,7 +14,9 @@ import java.lang.annotation.Target;
  * journal.
  *
  * <p>Every side effect needs a {@link #timeout}, {@link #totalTimeout} or {@link
- * #heartbeatTimeout}.
+ * #heartbeatTimeout}. An option is <em>unstated</em> if neither the method nor its class's {@link
+ * SideEffectDefaults} sets it. The declared defaults of {@link #retry} and {@link #finishOnCancel}
+ * are only placeholders: leaving them out differs from writing those values.
  *
  * <p>The method may also belong to a service that the workflow class calls. Annotate the class or
  * interface through which it is called. The method must not change the workflow's fields or its own
@@ -49,39 +51,48 @@ import java.lang.annotation.Target;
 @Target(ElementType.METHOD)
 public @interface SideEffect {
   /**
-   * The name of the side effect, as seen in the journal and by external systems. Defaults to the
-   * method name.
+   * If unstated, the step has the method's name. The name appears in the journal, and is seen by
+   * external systems.
    */
   String name() default "";
 
   /**
-   * The delivery guarantee, which determines whether the side effect may be executed again after a
-   * node failure.
+   * If unstated, the step is at-least-once. The delivery guarantee determines whether the side
+   * effect may be executed again after a node failure.
    */
   Delivery delivery() default Delivery.AT_LEAST_ONCE;
 
   /**
-   * The retry policy. If neither the method nor its class states one, an at-least-once side effect
-   * makes 30 attempts, from one second up to ten minutes apart, and then {@linkplain Retry#thenWait
-   * waits for an operator}. With a {@link #totalTimeout} it fails instead of waiting. In an update
-   * handler it fails after three attempts, unless it is shielded or part of a compensation. A
-   * {@code @Tool} method of the workflow class, and all other side effects, make a single attempt.
+   * If unstated, an at-least-once step makes 30 attempts and then {@linkplain Retry#thenWait waits
+   * for an operator}. The attempts are from one second up to ten minutes apart. The declared
+   * default is only a placeholder: write {@code @Retry(attempts = 1)} for a single attempt.
+   *
+   * <p>An unstated retry policy differs in these cases:
+   *
+   * <ul>
+   *   <li>With a {@link #totalTimeout}, the step fails instead of waiting.
+   *   <li>In an update handler, it fails after three attempts, unless it is shielded or part of a
+   *       compensation.
+   *   <li>An at-most-once step, and a {@code @Tool} method of the workflow class, make a single
+   *       attempt.
+   * </ul>
    */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
 
   /**
-   * The business failures, such as a declined card. These exceptions and their subclasses are
-   * thrown at once, without a retry. They add to {@link SideEffectDefaults#notOn} and {@link
-   * Retry#notOn}. Causes are ignored, so unwrap a {@code CompletionException} or {@code
-   * ExecutionException} in the body.
+   * If unstated, every exception is subject to the {@link #retry} policy. List the business
+   * failures here, such as a declined card. These exceptions and their subclasses are thrown at
+   * once, without a retry. They add to {@link SideEffectDefaults#notOn} and {@link Retry#notOn}.
+   * Causes are ignored, so unwrap a {@code CompletionException} or {@code ExecutionException} in
+   * the body.
    */
   Class<? extends Throwable>[] notOn() default {};
 
   /**
-   * The exceptions, including their subclasses, that prove that an attempt changed nothing, such as
-   * the one for HTTP status 429. Such an attempt leaves no doubt about its outcome, and is retried
-   * like any other. An at-most-once step is retried only after one of these, and needs a {@link
-   * #retry} policy for that.
+   * If unstated, the step declares no exception as proof that an attempt changed nothing. List the
+   * exceptions that prove it, including their subclasses, such as the one for HTTP status 429. Such
+   * an attempt leaves no doubt about its outcome, and is retried like any other. An at-most-once
+   * step is retried only after one of these, and needs a {@link #retry} policy for that.
    *
    * <p>They add to {@link SideEffectDefaults#notExecutedOn} and {@link Retry#notExecutedOn}. Unlike
    * the latter, this element keeps the default retry policy. You can add it while runs are open.
@@ -89,9 +100,9 @@ public @interface SideEffect {
   Class<? extends Throwable>[] notExecutedOn() default {};
 
   /**
-   * Whether the step changes nothing, like a price quote. It is then never reported as {@code
-   * outcome-unknown} and is no obstacle to a restart. A cancellation interrupts it, unless {@link
-   * #finishOnCancel} is set.
+   * If unstated, the step is assumed to change something. Set this if it changes nothing, like a
+   * price quote. It is then never reported as {@code outcome-unknown} and is no obstacle to a
+   * restart. A cancellation interrupts it, unless {@link #finishOnCancel} is set.
    *
    * <p>It cannot be combined with {@link #verify} or {@code Transactions.once}. You can add it
    * while runs are open.
@@ -99,10 +110,11 @@ public @interface SideEffect {
   boolean readOnly() default false;
 
   /**
-   * Whether the service refuses this step's request if it arrives after the step's compensation, as
-   * a payment provider refuses to confirm a cancelled payment. A completed compensation then also
-   * settles an attempt that got no definite response, so the run gets no {@code outcome-unknown}
-   * warning for it. Declare it on the step, not on its compensation.
+   * If unstated, a late request is assumed to take effect. Set this if the service refuses this
+   * step's request if it arrives after the step's compensation, as a payment provider refuses to
+   * confirm a cancelled payment. A completed compensation then also settles an attempt that got no
+   * definite response, so the run gets no {@code outcome-unknown} warning for it. Declare it on the
+   * step, not on its compensation.
    *
    * <p>Raftoral cannot check this claim: if it is false, a late request takes effect without a
    * warning. You can add it while runs are open.
@@ -110,42 +122,50 @@ public @interface SideEffect {
   boolean rejectsLateRequests() default false;
 
   /**
-   * The timeout of each attempt, such as {@code 10s}, {@code 500ms}, {@code 1h30m}, {@code 2w} or
-   * an ISO 8601 duration. Empty means no timeout.
+   * If unstated or empty, an attempt has no timeout, and the step needs a {@link #totalTimeout} or
+   * {@link #heartbeatTimeout}. The value is the timeout of each attempt, such as {@code 10s},
+   * {@code 500ms}, {@code 1h30m}, {@code 2w} or an ISO 8601 duration.
    */
   String timeout() default "";
 
   /**
-   * The timeout for all attempts together, including backoff. Empty means no timeout. It uses two
-   * additional journal positions, so adding it requires a new workflow version.
+   * If unstated or empty, the attempts together have no timeout. The value limits all attempts,
+   * including backoff. It uses two additional journal positions, so adding it requires a new
+   * workflow version.
    */
   String totalTimeout() default "";
 
   /**
-   * The time after which an attempt that reports no {@linkplain
-   * io.raftoral.workflow.Workflow#progress() progress} is interrupted. Empty means no timeout.
+   * If unstated or empty, an attempt need not report progress. The value is the time after which an
+   * attempt that reports no {@linkplain io.raftoral.workflow.Workflow#progress() progress} is
+   * interrupted.
    */
   String heartbeatTimeout() default "";
 
   /**
-   * How long a cancelled workflow waits for the interrupted method to return. Empty means 250 ms.
+   * If unstated or empty, a cancelled workflow waits 250 ms for an interrupted method to return.
+   * Setting a wait also makes a cancellation interrupt the method, unless {@link #finishOnCancel}
+   * is stated as true.
    *
    * @see io.raftoral.workflow.Effect#withCancellationWait
    */
   String cancellationWait() default "";
 
   /**
-   * Whether a cancellation lets a running attempt finish instead of interrupting it, so that a
-   * compensation runs after it. Requires a {@link #timeout}. It is true for a side effect that has
-   * a timeout and states neither this element nor {@link #cancellationWait}, unless it is {@link
-   * #readOnly}.
+   * If unstated, this is true for a step that has a {@link #timeout}, has no {@link
+   * #cancellationWait} and is not {@link #readOnly}. It is false for other steps. The declared
+   * default is only a placeholder: write {@code finishOnCancel = false} to have an attempt
+   * interrupted.
+   *
+   * <p>If true, a cancellation lets a running attempt finish instead of interrupting it, so that a
+   * compensation runs after it. That requires a {@link #timeout}.
    *
    * @see io.raftoral.workflow.Effect#withFinishOnCancel()
    */
   boolean finishOnCancel() default false;
 
   /**
-   * Whether the method runs on a platform thread instead of a virtual thread. Set this for
+   * If unstated, the method runs on a virtual thread. Set this to use a platform thread, for
    * CPU-bound work and blocking native calls.
    *
    * @see io.raftoral.workflow.Effect#withPlatformThread
@@ -153,16 +173,17 @@ public @interface SideEffect {
   boolean platformThread() default false;
 
   /**
-   * The name of a queue whose cluster-wide concurrency and rate limits apply to this side effect.
-   * Empty means no queue. See {@link io.raftoral.workflow.Effect#withLimit(String)}.
+   * If unstated or empty, no queue limits the step. The value names a queue whose cluster-wide
+   * concurrency and rate limits apply to this side effect. See {@link
+   * io.raftoral.workflow.Effect#withLimit(String)}.
    */
   String limit() default "";
 
   /**
-   * The name of a method in the same class that returns this call's concurrency key in the {@link
-   * #limit} queue. Empty means no key. The method takes either the side effect's parameters or
-   * none, and returns a {@code String} such as an account number, or an empty string for no key.
-   * See {@link QueueEntry#key}.
+   * If unstated or empty, the call has no concurrency key. The value names a method in the same
+   * class that returns the call's key in the {@link #limit} queue. The method takes either the side
+   * effect's parameters or none, and returns a {@code String} such as an account number, or an
+   * empty string for no key. See {@link QueueEntry#key}.
    *
    * <p>The key method is workflow code: every replica calls it before the side effect, even if the
    * outcome is already in the journal. If it throws, the side effect is not executed and its call
@@ -172,19 +193,23 @@ public @interface SideEffect {
   String limitKey() default "";
 
   /**
-   * The priority in the {@link #limit} queue, from {@value QueueEntry#FIRST} (served first) to
-   * {@value QueueEntry#LAST} (served last).
+   * If unstated, the priority in the {@link #limit} queue is {@value QueueEntry#DEFAULT_PRIORITY}.
+   * Priorities range from {@value QueueEntry#FIRST} (served first) to {@value QueueEntry#LAST}
+   * (served last).
    */
   int limitPriority() default QueueEntry.DEFAULT_PRIORITY;
 
   /**
-   * The name of a method in the same class that determines the outcome of an {@link
+   * If unstated or empty, the workflow receives an {@link
+   * io.raftoral.workflow.OutcomeUnknownException} when the outcome of an at-most-once step is
+   * unknown.
+   *
+   * <p>The value names a method in the same class that determines the outcome of an {@link
    * Delivery#AT_MOST_ONCE} side effect after a node failure or timeout, and after any exception
    * that {@link #notOn} and {@link #notExecutedOn} do not list. The method takes either the side
    * effect's parameters or none, and returns a {@link io.raftoral.workflow.Verified} of the side
    * effect's return type. Inside it, {@link io.raftoral.workflow.Workflow#idempotencyKey()} returns
-   * the key of the attempt whose outcome was lost. Without a verifier, the workflow receives an
-   * {@link io.raftoral.workflow.OutcomeUnknownException}.
+   * the key of the attempt whose outcome was lost.
    *
    * <p>The body must make one request, so turn off the HTTP client's own retries. If a second
    * request cannot connect, the engine assumes that nothing happened, and skips the verifier.
@@ -192,18 +217,19 @@ public @interface SideEffect {
   String verify() default "";
 
   /**
-   * Whether to record the method's arguments in the journal, so that operators can see what was
-   * sent. Up to 4 KiB are stored, for as long as the run is retained. Do not enable this if the
-   * arguments contain data that operators must not read.
+   * If unstated, operators cannot see the arguments. Set this to record them in the journal, so
+   * that operators can see what was sent. Up to 4 KiB are stored, for as long as the run is
+   * retained. Do not enable this if the arguments contain data that operators must not read.
    *
    * @see io.raftoral.workflow.Effect#withRecordedInput
    */
   boolean recordInput() default false;
 
   /**
-   * The name of a method in the same class that a replica calls when it reads the outcome from the
-   * journal instead of executing the side effect. If the method has a parameter, it receives the
-   * outcome. Use it for local bookkeeping, such as warming a cache.
+   * If unstated or empty, a replica that reads the outcome from the journal calls nothing. The
+   * value names a method in the same class that such a replica calls instead of executing the side
+   * effect. If the method has a parameter, it receives the outcome. Use it for local bookkeeping,
+   * such as warming a cache.
    */
   String noOp() default "";
 }

@@ -14,6 +14,8 @@ import java.lang.annotation.Target;
  * SideEffect} uses by default. A method's {@code retry} replaces the whole policy, and its {@code
  * notOn} and {@code notExecutedOn} add to the class's.
  *
+ * <p>An option that is unstated both here and on the method means what {@link SideEffect} says.
+ *
  * <p>A subclass without this annotation inherits it. It does not apply to methods of superclasses,
  * nested classes, or services that the class calls.
  */
@@ -22,42 +24,63 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface SideEffectDefaults {
-  /** See {@link SideEffect#retry}. */
+  /**
+   * If unstated, an at-least-once step normally makes 30 attempts and then waits for an operator.
+   * The declared default is only a placeholder. See {@link SideEffect#retry}.
+   */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
 
-  /** See {@link SideEffect#notOn}. A method's list adds to this one. */
+  /**
+   * If unstated, the class excludes no exception from retries. See {@link SideEffect#notOn}. A
+   * method's list adds to this one.
+   */
   Class<? extends Throwable>[] notOn() default {};
 
-  /** See {@link SideEffect#notExecutedOn}. A method's list adds to this one. */
+  /**
+   * If unstated, the class declares no exception as proof that an attempt changed nothing. See
+   * {@link SideEffect#notExecutedOn}. A method's list adds to this one.
+   */
   Class<? extends Throwable>[] notExecutedOn() default {};
 
-  /** See {@link SideEffect#rejectsLateRequests}. */
+  /**
+   * If unstated, a late request is assumed to take effect. See {@link
+   * SideEffect#rejectsLateRequests}.
+   */
   boolean rejectsLateRequests() default false;
 
-  /** See {@link SideEffect#timeout}. */
+  /** If unstated, an attempt has no timeout. See {@link SideEffect#timeout}. */
   String timeout() default "";
 
-  /** See {@link SideEffect#totalTimeout}. */
+  /** If unstated, the attempts together have no timeout. See {@link SideEffect#totalTimeout}. */
   String totalTimeout() default "";
 
-  /** See {@link SideEffect#heartbeatTimeout}. */
+  /** If unstated, an attempt need not report progress. See {@link SideEffect#heartbeatTimeout}. */
   String heartbeatTimeout() default "";
 
-  /** See {@link SideEffect#cancellationWait}. */
+  /**
+   * If unstated, a cancelled workflow waits 250 ms for an interrupted method. See {@link
+   * SideEffect#cancellationWait}.
+   */
   String cancellationWait() default "";
 
-  /** See {@link SideEffect#finishOnCancel}. */
+  /**
+   * If unstated, this is true for a step that has a timeout, has no cancellation wait and is not
+   * read-only. The declared default is only a placeholder. See {@link SideEffect#finishOnCancel}.
+   */
   boolean finishOnCancel() default false;
 
-  /** See {@link SideEffect#platformThread}. */
+  /** If unstated, steps run on virtual threads. See {@link SideEffect#platformThread}. */
   boolean platformThread() default false;
 
-  /** See {@link SideEffect#limit}. */
+  /** If unstated, no queue limits the steps. See {@link SideEffect#limit}. */
   String limit() default "";
 
-  /** See {@link SideEffect#limitPriority}. */
+  /**
+   * If unstated, the priority is {@value QueueEntry#DEFAULT_PRIORITY}. See {@link
+   * SideEffect#limitPriority}.
+   */
   int limitPriority() default QueueEntry.DEFAULT_PRIORITY;
 
-  /** See {@link SideEffect#recordInput}. */
+  /** If unstated, operators cannot see the arguments. See {@link SideEffect#recordInput}. */
   boolean recordInput() default false;
 }
