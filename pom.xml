@@ -697,9 +697,9 @@
             <include>io/raftoral/langchain4j/*.java</include>
           </sourceFileIncludes>
           <sourceFileExcludes>
-            <exclude>io/raftoral/workflow/AnnotatedClasses.java</exclude>
+            <exclude>io/raftoral/workflow/internal/spi/AnnotatedClasses.java</exclude>
             <exclude>io/raftoral/workflow/*Provider.java</exclude>
-            <exclude>io/raftoral/workflow/NodeSettings.java</exclude>
+            <exclude>io/raftoral/workflow/internal/spi/NodeSettings.java</exclude>
           </sourceFileExcludes>
           <!-- The API's sources refer to internal packages of the same module. -->
           <additionalOptions>

@@ -35,7 +35,7 @@
         <configuration>
           <archive>
             <manifestEntries>
-              <Premain-Class>io.raftoral.workflow.weave.WeavingAgent</Premain-Class>
+              <Premain-Class>io.raftoral.workflow.internal.weave.WeavingAgent</Premain-Class>
               <Can-Retransform-Classes>true</Can-Retransform-Classes>
             </manifestEntries>
           </archive>

@@ -16,7 +16,7 @@
     <module.name>io.raftoral.workflow</module.name>
     <!-- Most tests wait for disks or other nodes. -->
     <tests.at-once>3</tests.at-once>
-    <reach.classes>io/raftoral/workflow/engine/**</reach.classes>
+    <reach.classes>io/raftoral/workflow/internal/engine/**</reach.classes>
     <reach.minimum>0.65</reach.minimum>
   </properties>
   <dependencies>

@@ -45,7 +45,7 @@ class ApiBoundaryTest {
       }
     }
 
-    assertThat(checked).contains(Path.of("io/raftoral/workflow/engine/package-info.java"));
+    assertThat(checked).contains(Path.of("io/raftoral/workflow/internal/engine/package-info.java"));
   }
 
   private static List<Path> publishedSourceRoots() throws IOException {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ExecutionCyclesTest {
   private static final Path ENGINE =
       Path.of(System.getProperty("raftoral.root", ".."))
-          .resolve("workflow/engine/src/main/java/io/raftoral/workflow/engine");
+          .resolve("workflow/engine/src/main/java/io/raftoral/workflow/internal/engine");
 
   /** An unqualified type name. Comments and strings match as a whole, which hides their words. */
   private static final Pattern TOKEN =

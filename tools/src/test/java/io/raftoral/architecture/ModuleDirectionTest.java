@@ -215,7 +215,7 @@ class ModuleDirectionTest {
             "io.raftoral.workflow..",
             "io.raftoral.console..")
         .and()
-        .resideOutsideOfPackages("io.raftoral.workflow.annotated..", "io.raftoral.workflow.weave..")
+        .resideOutsideOfPackages("io.raftoral.workflow.internal.annotated..", "io.raftoral.workflow.internal.weave..")
         .and()
         .doNotHaveSimpleName("WorkflowLog")
         .and()
@@ -237,13 +237,13 @@ class ModuleDirectionTest {
    */
   @Test
   void storedAndReceivedDataNeverUsesJavaSerialization() {
-    String stream = "io.raftoral.workflow.payload.ExceptionStream";
+    String stream = "io.raftoral.workflow.internal.payload.ExceptionStream";
     assertThat(production.get(stream).getCodeUnits())
         .filteredOn(each -> !each.getModifiers().contains(JavaModifier.PRIVATE))
         .extracting(JavaCodeUnit::getFullName)
         .containsExactlyInAnyOrder(
             stream + ".create(java.lang.Class, java.lang.Exception, java.util.Map)");
-    String closed = "io.raftoral.workflow.payload.ClosedFields";
+    String closed = "io.raftoral.workflow.internal.payload.ClosedFields";
     assertThat(production.get(closed).getCodeUnits())
         .filteredOn(each -> !each.getModifiers().contains(JavaModifier.PRIVATE))
         .extracting(JavaCodeUnit::getFullName)

@@ -26,10 +26,10 @@ class OldFormatsTest {
 
   private static final List<String> READERS =
       List.of(
-          "io/raftoral/workflow/engine/state/",
-          "io/raftoral/workflow/payload/",
-          "io/raftoral/workflow/wire/Format.java",
-          "io/raftoral/workflow/base/RecordedRule.java",
+          "io/raftoral/workflow/internal/engine/state/",
+          "io/raftoral/workflow/internal/payload/",
+          "io/raftoral/workflow/internal/wire/Format.java",
+          "io/raftoral/workflow/internal/base/RecordedRule.java",
           // A RaftServer has formats of its own.
           "io/raftoral/server/ReplicatedSettings.java");
 

@@ -6,7 +6,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
-import io.raftoral.workflow.engine.state.model.OldLogRule;
+import io.raftoral.workflow.internal.engine.state.model.OldLogRule;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -39,7 +39,7 @@ class PackageLayeringTest {
               ".request",
               ".read",
               "")
-          .map("io.raftoral.workflow.engine"::concat)
+          .map("io.raftoral.workflow.internal.engine"::concat)
           .toList();
 
   private final JavaClasses workflow =
@@ -63,7 +63,7 @@ class PackageLayeringTest {
   void onlyTheReplicatedStateKnowsHowOldEntriesAreApplied() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("io.raftoral.workflow.engine.state..")
+        .resideOutsideOfPackage("io.raftoral.workflow.internal.engine.state..")
         .should()
         .dependOnClassesThat()
         .belongToAnyOf(OldLogRule.class)
@@ -75,7 +75,7 @@ class PackageLayeringTest {
   void everyEnginePackageIsALayer() {
     classes()
         .that()
-        .resideInAPackage("io.raftoral.workflow.engine..")
+        .resideInAPackage("io.raftoral.workflow.internal.engine..")
         .should()
         .resideInAnyPackage(ENGINE_LAYERS.toArray(String[]::new))
         .check(workflow);
@@ -88,14 +88,14 @@ class PackageLayeringTest {
         .resideInAPackage("io.raftoral.workflow..")
         .and()
         .resideOutsideOfPackages(
-            "io.raftoral.workflow.engine..",
-            "io.raftoral.workflow.node..",
+            "io.raftoral.workflow.internal.engine..",
+            "io.raftoral.workflow.internal.node..",
             "io.raftoral.workflow.metrics..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
-            "io.raftoral.workflow.engine..",
-            "io.raftoral.workflow.node..",
+            "io.raftoral.workflow.internal.engine..",
+            "io.raftoral.workflow.internal.node..",
             "io.raftoral.workflow.metrics..",
             "io.raftoral.storage..")
         .check(workflow);
@@ -105,13 +105,13 @@ class PackageLayeringTest {
   void theEngineDoesNotDependOnTheNodePackage() {
     noClasses()
         .that()
-        .resideInAPackage("io.raftoral.workflow.engine..")
+        .resideInAPackage("io.raftoral.workflow.internal.engine..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
-            "io.raftoral.workflow.node..",
-            "io.raftoral.workflow.client..",
-            "io.raftoral.workflow.annotated..",
+            "io.raftoral.workflow.internal.node..",
+            "io.raftoral.workflow.internal.client..",
+            "io.raftoral.workflow.internal.annotated..",
             "io.raftoral.transport..")
         .check(workflow);
   }
@@ -120,7 +120,7 @@ class PackageLayeringTest {
   void neitherTheEngineNorTheAnalysisDependsOnTheLint() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.raftoral.workflow.engine..", "io.raftoral.workflow.analysis..")
+        .resideInAnyPackage("io.raftoral.workflow.internal.engine..", "io.raftoral.workflow.internal.analysis..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.raftoral.workflow.lint..")

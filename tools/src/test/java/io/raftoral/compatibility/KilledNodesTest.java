@@ -11,7 +11,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.node.DataInspection;
+import io.raftoral.workflow.internal.node.DataInspection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.rocksdb.Inspector;
 import io.raftoral.workflow.Owners;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.internal.wire.Format;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

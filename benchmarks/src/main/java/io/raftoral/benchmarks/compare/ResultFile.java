@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.compare;
 
 import io.raftoral.benchmarks.load.Machine;
-import io.raftoral.workflow.payload.AbsentPrimitives;
+import io.raftoral.workflow.internal.payload.AbsentPrimitives;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

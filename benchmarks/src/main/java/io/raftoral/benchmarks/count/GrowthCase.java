@@ -9,7 +9,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.wire.CompletionToken;
+import io.raftoral.workflow.internal.wire.CompletionToken;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.raftoral.benchmarks.workflow;
 
-import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
+import io.raftoral.workflow.internal.payload.Payloads;
+import io.raftoral.workflow.internal.wire.Format;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.time.Instant;

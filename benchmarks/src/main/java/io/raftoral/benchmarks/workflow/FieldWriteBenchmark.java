@@ -1,8 +1,8 @@
 package io.raftoral.benchmarks.workflow;
 
-import io.raftoral.workflow.weave.Journaled;
-import io.raftoral.workflow.weave.Twin;
-import io.raftoral.workflow.weave.Woven;
+import io.raftoral.workflow.internal.weave.Journaled;
+import io.raftoral.workflow.internal.weave.Twin;
+import io.raftoral.workflow.internal.weave.Woven;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.workflow;
 
-import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
+import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.engine.runtime.VirtualThreadRuntime;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;

@@ -1,6 +1,6 @@
 package io.raftoral.benchmarks.workflow;
 
-import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.internal.payload.Payloads;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.List;

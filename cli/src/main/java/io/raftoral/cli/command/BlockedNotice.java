@@ -5,7 +5,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
-import io.raftoral.workflow.base.ShellWords;
+import io.raftoral.workflow.internal.support.ShellWords;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.proto.v1.ServerProto.Admin;
-import io.raftoral.workflow.HostPort;
-import io.raftoral.workflow.Names;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.internal.spi.HostPort;
+import io.raftoral.workflow.internal.spi.Names;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

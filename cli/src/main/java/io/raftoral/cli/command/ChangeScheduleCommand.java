@@ -3,7 +3,7 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.Schedules;
-import io.raftoral.workflow.client.ProtocolSchedules;
+import io.raftoral.workflow.internal.client.ProtocolSchedules;
 import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import io.raftoral.workflow.QueuePlace;
 import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.internal.base.Durations;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;

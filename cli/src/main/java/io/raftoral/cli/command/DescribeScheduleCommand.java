@@ -7,7 +7,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduledRun;
-import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.internal.base.Durations;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -3,7 +3,7 @@ package io.raftoral.cli.command;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.CertificateProblemException;
 import io.raftoral.transport.tls.TlsFiles;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigInteger;

@@ -2,8 +2,8 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.client.ProtocolClient;
-import io.raftoral.workflow.engine.state.store.RunExport;
+import io.raftoral.workflow.internal.client.ProtocolClient;
+import io.raftoral.workflow.internal.engine.state.store.RunExport;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

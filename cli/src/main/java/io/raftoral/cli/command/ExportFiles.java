@@ -1,7 +1,7 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.node.ExportedRun;
+import io.raftoral.workflow.internal.node.ExportedRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

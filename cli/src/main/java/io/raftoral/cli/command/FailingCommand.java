@@ -5,7 +5,7 @@ import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.FailingStepGroup;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.base.ShellWords;
+import io.raftoral.workflow.internal.support.ShellWords;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

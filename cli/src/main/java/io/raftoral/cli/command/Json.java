@@ -1,7 +1,7 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.JsonProblem;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;

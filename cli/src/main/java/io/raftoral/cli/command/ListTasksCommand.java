@@ -7,7 +7,7 @@ import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable.Fit;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.TaskStatus;
-import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;

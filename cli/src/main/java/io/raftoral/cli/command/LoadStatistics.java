@@ -6,7 +6,7 @@ import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.WorkflowFailedException;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;

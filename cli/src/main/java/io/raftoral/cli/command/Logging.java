@@ -20,7 +20,7 @@ public final class Logging {
   static void showAudit() {
     setUnlessSet("log.io.raftoral.console", "warn");
     setUnlessSet("log.io.raftoral.console.audit", "info");
-    setUnlessSet("log.io.raftoral.workflow.access", "info");
+    setUnlessSet("log.io.raftoral.workflow.internal.access", "info");
   }
 
   /** Redirects the log to a file, so that it does not disturb the demo's output. */

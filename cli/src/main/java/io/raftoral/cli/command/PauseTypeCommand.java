@@ -4,7 +4,7 @@ import io.raftoral.cli.command.PutQueueCommand.Rate;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.PausedType;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.Callable;

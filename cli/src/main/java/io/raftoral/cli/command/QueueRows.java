@@ -2,7 +2,7 @@ package io.raftoral.cli.command;
 
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;

@@ -5,7 +5,7 @@ import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
-import io.raftoral.workflow.node.NodeStarter;
+import io.raftoral.workflow.internal.node.NodeStarter;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.Callable;

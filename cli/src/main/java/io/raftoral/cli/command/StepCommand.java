@@ -4,7 +4,7 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.client.RunTargets;
+import io.raftoral.workflow.internal.client.RunTargets;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,8 +1,8 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.internal.spi.ClientProvider;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

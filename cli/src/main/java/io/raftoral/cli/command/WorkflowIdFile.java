@@ -1,6 +1,6 @@
 package io.raftoral.cli.command;
 
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

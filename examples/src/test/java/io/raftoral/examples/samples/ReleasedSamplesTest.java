@@ -7,7 +7,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

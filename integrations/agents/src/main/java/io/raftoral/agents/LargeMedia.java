@@ -5,7 +5,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.base.LibraryStep;
+import io.raftoral.workflow.internal.base.LibraryStep;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

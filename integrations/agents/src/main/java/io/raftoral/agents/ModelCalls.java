@@ -6,7 +6,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.base.LibraryStep;
+import io.raftoral.workflow.internal.base.LibraryStep;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;

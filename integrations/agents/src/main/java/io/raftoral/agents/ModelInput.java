@@ -1,7 +1,7 @@
 package io.raftoral.agents;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.util.List;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.EffectCounts;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.Map;

@@ -5,7 +5,7 @@ import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.base.LibraryStep;
+import io.raftoral.workflow.internal.base.LibraryStep;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

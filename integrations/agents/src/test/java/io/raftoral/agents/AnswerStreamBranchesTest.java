@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;

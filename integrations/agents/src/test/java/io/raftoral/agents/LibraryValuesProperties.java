@@ -3,7 +3,7 @@ package io.raftoral.agents;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.internal.payload.Payloads;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;

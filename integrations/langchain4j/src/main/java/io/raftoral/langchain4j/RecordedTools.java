@@ -13,7 +13,7 @@ import dev.langchain4j.service.tool.ToolProviderResult;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.base.LibraryStep;
+import io.raftoral.workflow.internal.base.LibraryStep;
 import java.util.List;
 
 /**

@@ -17,7 +17,7 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.weave.Twin;
+import io.raftoral.workflow.internal.weave.Twin;
 import java.util.List;
 
 /**

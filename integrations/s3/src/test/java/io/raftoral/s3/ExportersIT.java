@@ -17,7 +17,7 @@ import io.raftoral.workflow.Replayer;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.export.JsonLinesExporter;
-import io.raftoral.workflow.payload.ValueReference;
+import io.raftoral.workflow.internal.payload.ValueReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;

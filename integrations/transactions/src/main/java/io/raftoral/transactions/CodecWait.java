@@ -1,7 +1,7 @@
 package io.raftoral.transactions;
 
 import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.time.Duration;
 import java.util.function.Supplier;
 

@@ -1,6 +1,6 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.client.ProtocolRecovery;
+import io.raftoral.workflow.internal.client.ProtocolRecovery;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

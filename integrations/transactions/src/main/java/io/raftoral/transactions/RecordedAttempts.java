@@ -5,7 +5,7 @@ import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.base.HistoryFacts;
+import io.raftoral.workflow.internal.support.HistoryFacts;
 import java.util.Map;
 import java.util.function.BiConsumer;
 

@@ -1,10 +1,10 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
+import io.raftoral.workflow.internal.spi.ClientProvider.RefusalDetail;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

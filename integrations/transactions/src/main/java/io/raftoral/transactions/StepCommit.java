@@ -1,7 +1,7 @@
 package io.raftoral.transactions;
 
 import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.base.CommitGuard;
+import io.raftoral.workflow.internal.support.CommitGuard;
 import java.time.Duration;
 
 /**

@@ -5,7 +5,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
-import io.raftoral.workflow.base.HistoryFacts;
+import io.raftoral.workflow.internal.support.HistoryFacts;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -1,6 +1,6 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.regex.Pattern;

@@ -1,12 +1,12 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.AnnotatedClasses;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Entry;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.internal.payload.Payloads;
+import io.raftoral.workflow.internal.spi.AnnotatedClasses;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;

@@ -16,7 +16,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.client.ProtocolRecovery;
+import io.raftoral.workflow.internal.client.ProtocolRecovery;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,7 +5,7 @@ import io.raftoral.simulation.jepsen.JepsenHistory.CasRegister;
 import io.raftoral.simulation.linearizability.LinearizabilityChecker;
 import io.raftoral.simulation.linearizability.LinearizabilityChecker.CheckResult;
 import io.raftoral.simulation.linearizability.Model.Operation;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

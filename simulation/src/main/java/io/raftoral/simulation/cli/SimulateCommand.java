@@ -16,7 +16,7 @@ import io.raftoral.simulation.run.RequiredMarks;
 import io.raftoral.simulation.run.RunResult;
 import io.raftoral.simulation.run.Simulation;
 import io.raftoral.simulation.trace.Trace;
-import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.internal.base.Durations;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.raftoral.simulation.generator;
 
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan;
-import io.raftoral.workflow.payload.AbsentPrimitives;
+import io.raftoral.workflow.internal.payload.AbsentPrimitives;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
  * that a run's new owner takes over a task that a worker is already executing.
  */
 final class AdoptionPatches {
-  private static final String OPERATION = "io.raftoral.workflow.engine.operation.";
+  private static final String OPERATION = "io.raftoral.workflow.internal.engine.operation.";
   private static final String ATTEMPT = OPERATION + "AttemptRunner";
-  private static final String RESIDENCY = "io.raftoral.workflow.engine.replica.Residency";
+  private static final String RESIDENCY = "io.raftoral.workflow.internal.engine.replica.Residency";
 
   private AdoptionPatches() {}
 

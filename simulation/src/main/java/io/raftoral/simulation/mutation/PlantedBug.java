@@ -275,7 +275,7 @@ public enum PlantedBug {
           "cancel")),
   COMPLETION_MATCHED_BY_NAME(
       "a completion accepts the response to any completion with its name",
-      new CallAnswers("io.raftoral.workflow.wire.CompletionToken", "signal", "id", 0)),
+      new CallAnswers("io.raftoral.workflow.internal.wire.CompletionToken", "signal", "id", 0)),
   // Workflows with owners.
   FORMER_OWNER_COUNTS(
       "an outcome is accepted from an owner whose epoch is over",
@@ -468,11 +468,11 @@ public enum PlantedBug {
   CHILD_EXPIRES_UNDER_OPEN_PARENT(
       "a child expires while its parent is open",
       Profile.OPERATIONS,
-      new Returns("io.raftoral.workflow.engine.state.store.ExpiryIndex", "isChild", 0)),
+      new Returns("io.raftoral.workflow.internal.engine.state.store.ExpiryIndex", "isChild", 0)),
   DELETED_BEFORE_EXPORT(
       "a run is deleted before it is exported",
       Profile.OPERATIONS,
-      new Returns("io.raftoral.workflow.engine.state.store.ExporterTable", "isPending", 0)),
+      new Returns("io.raftoral.workflow.internal.engine.state.store.ExporterTable", "isPending", 0)),
   MANIFEST_OMITS_RECORDS(
       "an expired run leaves its signals and request IDs behind",
       Profile.OPERATIONS,
@@ -483,15 +483,15 @@ public enum PlantedBug {
   EARLIER_SLEEPER_WOKEN_LATE(
       "a run that goes to sleep is not woken before the runs that already sleep",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.lifecycle.SleepingRuns", "cancelCheck")),
+      new Skips("io.raftoral.workflow.internal.engine.lifecycle.SleepingRuns", "cancelCheck")),
   REQUEST_IDS_NOT_CARRIED(
       "a new run forgets the requests of its predecessors",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.state.apply.Signals", "copyRecentRequests")),
+      new Skips("io.raftoral.workflow.internal.engine.state.apply.Signals", "copyRecentRequests")),
   WAITERS_LOST_WITH_A_SNAPSHOT(
       "a wait misses an event that arrives in a snapshot",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.read.Waits", "onSnapshotRestored")),
+      new Skips("io.raftoral.workflow.internal.engine.read.Waits", "onSnapshotRestored")),
   SNAPSHOT_WAKES_NO_READS(
       "a read barrier keeps waiting for an index that arrives in a snapshot",
       Profile.OPERATIONS,
@@ -499,19 +499,19 @@ public enum PlantedBug {
   LOST_REQUEST_NOT_REPORTED(
       "a request whose entry was overwritten gets no response",
       Profile.OPERATIONS,
-      new Returns("io.raftoral.workflow.engine.request.EngineRequests$Proposal", "isLost", 0)),
+      new Returns("io.raftoral.workflow.internal.engine.request.EngineRequests$Proposal", "isLost", 0)),
   QUEUE_ALARM_NOT_ARMED(
       "a new leader does not dispatch a queue that waits for its rate",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.schedule.DueAlarm", "activate")),
+      new Skips("io.raftoral.workflow.internal.engine.schedule.DueAlarm", "activate")),
   INDEX_SURVIVES_A_SNAPSHOT(
       "the search index misses the runs that arrive in a snapshot",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.index.RunIndex", "onStateReplaced")),
+      new Skips("io.raftoral.workflow.internal.engine.index.RunIndex", "onStateReplaced")),
   INDEX_MISSES_ASSIGNMENTS(
       "the search index keeps the old value of a search attribute",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.index.RunIndex", "enqueueChanges")),
+      new Skips("io.raftoral.workflow.internal.engine.index.RunIndex", "enqueueChanges")),
   DIVERGENCE_NOT_REPORTED(
       "a replica's divergence is not sent to the leader",
       Profile.OPERATIONS,
@@ -1071,7 +1071,7 @@ public enum PlantedBug {
     static final String WAL = "io.raftoral.storage.wal.";
     static final String SEGMENTS = "io.raftoral.storage.segments.";
 
-    static final String ENGINE = "io.raftoral.workflow.engine.";
+    static final String ENGINE = "io.raftoral.workflow.internal.engine.";
     static final String CLUSTER = ENGINE + "cluster.";
     static final String QUARANTINE = ENGINE + "quarantine.";
     static final String LIMITER = ENGINE + "limiter.";
@@ -1081,10 +1081,10 @@ public enum PlantedBug {
     static final String REMOTE_BODY = OPERATION + "RemoteBody";
     static final String TASK_BOARD = ENGINE + "task.TaskBoard";
     static final String TASK_LEASES = ENGINE + "task.TaskLeases";
-    static final String ROUTING = "io.raftoral.workflow.node.";
-    static final String WORKER = "io.raftoral.workflow.worker.";
+    static final String ROUTING = "io.raftoral.workflow.internal.node.";
+    static final String WORKER = "io.raftoral.workflow.internal.worker.";
     static final String LIFECYCLE = ENGINE + "lifecycle.";
-    static final String HOLDER = "io.raftoral.workflow.wire.Holder";
+    static final String HOLDER = "io.raftoral.workflow.internal.wire.Holder";
     static final String OWNERS = ENGINE + "owners.";
     static final String RUNTIME = ENGINE + "runtime.EngineRuntime";
     static final String APPLIER = ENGINE + "state.apply.Applier";

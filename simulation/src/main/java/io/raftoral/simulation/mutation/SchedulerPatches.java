@@ -10,7 +10,7 @@ import java.lang.constant.MethodTypeDesc;
  * scheduler runs one branch of a workflow at a time; the running branch has the <i>turn</i>.
  */
 final class SchedulerPatches {
-  private static final String ENGINE = "io.raftoral.workflow.engine.";
+  private static final String ENGINE = "io.raftoral.workflow.internal.engine.";
   private static final ClassDesc BRANCH = ClassDesc.of(ENGINE + "replica.Branch");
   private static final ClassDesc JOURNAL = ClassDesc.of(ENGINE + "replica.BranchJournal");
   private static final ClassDesc TURN = ClassDesc.of(ENGINE + "replica.BranchTurn");

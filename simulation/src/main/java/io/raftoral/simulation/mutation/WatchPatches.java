@@ -5,8 +5,8 @@ import java.lang.constant.MethodTypeDesc;
 
 /** The bytecode patches for the {@link PlantedBug}s in watches. */
 final class WatchPatches {
-  static final String WAITS = "io.raftoral.workflow.engine.read.Waits";
-  static final String CHANGES = "io.raftoral.workflow.engine.read.VariableChanges";
+  static final String WAITS = "io.raftoral.workflow.internal.engine.read.Waits";
+  static final String CHANGES = "io.raftoral.workflow.internal.engine.read.VariableChanges";
 
   private WatchPatches() {}
 

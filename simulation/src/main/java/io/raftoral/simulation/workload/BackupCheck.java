@@ -11,13 +11,13 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.cluster.EngineConfig;
-import io.raftoral.workflow.engine.lifecycle.JournalReplays;
-import io.raftoral.workflow.engine.replica.ReplayResult;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.store.StateImage;
-import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.engine.WorkflowEngine;
+import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
+import io.raftoral.workflow.internal.engine.lifecycle.JournalReplays;
+import io.raftoral.workflow.internal.engine.replica.ReplayResult;
+import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.internal.engine.state.store.StateImage;
+import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import java.util.List;
 
 /**

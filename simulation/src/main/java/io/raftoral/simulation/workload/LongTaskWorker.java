@@ -7,7 +7,7 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Worker;
-import io.raftoral.workflow.wire.TaskExecution;
+import io.raftoral.workflow.internal.wire.TaskExecution;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;

@@ -4,8 +4,8 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.world.World;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.replica.RunMemory;
+import io.raftoral.workflow.internal.engine.WorkflowEngine;
+import io.raftoral.workflow.internal.engine.replica.RunMemory;
 
 /**
  * Gives the nodes of some plans a memory budget for only a few runs, and checks that they stay

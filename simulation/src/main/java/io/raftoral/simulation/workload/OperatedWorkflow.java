@@ -11,7 +11,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;

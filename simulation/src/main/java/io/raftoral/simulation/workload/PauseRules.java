@@ -2,9 +2,9 @@ package io.raftoral.simulation.workload;
 
 import io.raftoral.simulation.workload.ReferenceState.Step;
 import io.raftoral.workflow.QueueDescription;
-import io.raftoral.workflow.engine.state.model.Applied;
-import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.engine.state.model.Applied;
+import io.raftoral.workflow.internal.engine.state.model.Command;
+import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

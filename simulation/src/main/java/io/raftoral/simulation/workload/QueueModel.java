@@ -6,7 +6,7 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.state.model.PermitReuse;
+import io.raftoral.workflow.internal.engine.state.model.PermitReuse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

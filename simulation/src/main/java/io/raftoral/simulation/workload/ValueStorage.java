@@ -6,7 +6,7 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ValueCodec;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class SealedTasksTest {
   private static final Patch PLAIN_INPUT =
       new Patch.Rewrites(
-          "io.raftoral.workflow.engine.operation.RemoteBody",
+          "io.raftoral.workflow.internal.engine.operation.RemoteBody",
           "sealInput",
           "seal",
           (code, _) -> code.swap().pop());

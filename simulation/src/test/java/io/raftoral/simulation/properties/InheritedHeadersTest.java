@@ -3,12 +3,12 @@ package io.raftoral.simulation.properties;
 import static io.raftoral.simulation.properties.StateReplica.JSON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.engine.state.model.Applied;
-import io.raftoral.workflow.engine.state.model.ChildPolicy;
-import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.store.IdFilter;
-import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.internal.engine.state.model.Applied;
+import io.raftoral.workflow.internal.engine.state.model.ChildPolicy;
+import io.raftoral.workflow.internal.engine.state.model.Command;
+import io.raftoral.workflow.internal.engine.state.store.IdFilter;
+import io.raftoral.workflow.internal.engine.state.store.StateWriter;
+import io.raftoral.workflow.internal.wire.Format;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

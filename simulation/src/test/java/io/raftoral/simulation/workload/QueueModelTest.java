@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.state.model.PermitReuse;
+import io.raftoral.workflow.internal.engine.state.model.PermitReuse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.raftoral.examples.service.MemoryLedger;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
-import io.raftoral.workflow.node.DataInspection;
+import io.raftoral.workflow.internal.node.DataInspection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.node.DataInspection;
+import io.raftoral.workflow.internal.node.DataInspection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

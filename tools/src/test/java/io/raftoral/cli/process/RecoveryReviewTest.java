@@ -10,7 +10,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.StartOptions;
-import io.raftoral.workflow.client.ProtocolRecovery;
+import io.raftoral.workflow.internal.client.ProtocolRecovery;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.VariableCondition.Comparison;
-import io.raftoral.workflow.payload.SearchValues;
+import io.raftoral.workflow.internal.payload.SearchValues;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

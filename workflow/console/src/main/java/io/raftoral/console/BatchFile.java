@@ -6,7 +6,7 @@ import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.web.Json;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

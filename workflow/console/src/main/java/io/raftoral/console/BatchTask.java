@@ -6,7 +6,7 @@ import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
-import io.raftoral.workflow.client.RunTargets;
+import io.raftoral.workflow.internal.client.RunTargets;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;

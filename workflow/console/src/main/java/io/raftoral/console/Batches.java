@@ -3,7 +3,7 @@ package io.raftoral.console;
 import io.raftoral.console.Batch.BatchView;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.raftoral.console;
 
 import io.raftoral.workflow.ConsoleOptions;
-import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

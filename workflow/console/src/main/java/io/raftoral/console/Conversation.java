@@ -10,7 +10,7 @@ import io.raftoral.console.web.Json;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayDeque;

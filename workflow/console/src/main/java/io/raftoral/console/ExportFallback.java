@@ -5,7 +5,7 @@ import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.internal.client.ProtocolClient;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;

@@ -22,7 +22,7 @@ import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.WorkflowFailedException;
-import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.internal.client.ProtocolClient;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
-import io.raftoral.workflow.client.ProtocolSchedules;
+import io.raftoral.workflow.internal.client.ProtocolSchedules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

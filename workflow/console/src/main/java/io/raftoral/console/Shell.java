@@ -1,7 +1,7 @@
 package io.raftoral.console;
 
 import io.raftoral.console.web.Call;
-import io.raftoral.workflow.base.ShellWords;
+import io.raftoral.workflow.internal.support.ShellWords;
 import java.util.List;
 
 /**

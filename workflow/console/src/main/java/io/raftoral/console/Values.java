@@ -3,7 +3,7 @@ package io.raftoral.console;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import tools.jackson.databind.util.RawValue;
 
 /**

@@ -13,7 +13,7 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.console.web.Route;
-import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
@@ -13,7 +12,8 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,7 +3,7 @@ package io.raftoral.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.console.BatchTask.BatchAction;
-import io.raftoral.workflow.base.ShellWords;
+import io.raftoral.workflow.internal.support.ShellWords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.ConsoleOptions;
-import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
@@ -16,6 +15,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

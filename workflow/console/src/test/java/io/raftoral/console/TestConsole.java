@@ -1,10 +1,10 @@
 package io.raftoral.console;
 
-import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.console.TestConsole.Reply;
 import io.raftoral.workflow.AesGcm;
-import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.export.JdbcExporter;
+import io.raftoral.workflow.internal.client.ProtocolClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.workflow.internal.spi.HostPort;
+import io.raftoral.workflow.internal.spi.NodeSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
-import io.raftoral.workflow.weave.Twin;
+import io.raftoral.workflow.internal.weave.Twin;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.HashSet;

@@ -2,7 +2,7 @@ package io.raftoral.spring.ai;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.internal.payload.Payloads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.internal.payload.Payloads;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

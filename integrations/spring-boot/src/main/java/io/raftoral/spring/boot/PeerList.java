@@ -1,7 +1,7 @@
 package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.internal.base.Texts;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;

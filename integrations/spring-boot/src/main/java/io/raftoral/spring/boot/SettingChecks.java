@@ -1,6 +1,6 @@
 package io.raftoral.spring.boot;
 
-import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.internal.base.Durations;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.base.TestOutput;
+import io.raftoral.workflow.internal.annotated.Registration;
+import io.raftoral.workflow.internal.support.TestOutput;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -21,7 +21,7 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -502,7 +502,7 @@ class RaftoralAutoConfigurationTest {
                           RaftoralMetricsAutoConfiguration.class))
                   .withClassLoader(
                       new FilteredClassLoader(
-                          "io.raftoral.workflow.node",
+                          "io.raftoral.workflow.internal.node",
                           "io.raftoral.workflow.metrics",
                           "org.rocksdb"))
                   .withPropertyValues("raftoral.mode=client", "raftoral.peers.n1=" + address)

@@ -2,11 +2,11 @@ package io.raftoral.simulation.cluster;
 
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks.Mark;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.owners.Ownership;
-import io.raftoral.workflow.engine.state.model.OwnerTable;
-import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.internal.engine.WorkflowEngine;
+import io.raftoral.workflow.internal.engine.owners.Ownership;
+import io.raftoral.workflow.internal.engine.state.model.OwnerTable;
+import io.raftoral.workflow.internal.wire.Answer;
+import io.raftoral.workflow.internal.wire.Holder;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;

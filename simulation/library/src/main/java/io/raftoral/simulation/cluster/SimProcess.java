@@ -13,7 +13,7 @@ import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
-import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.internal.engine.WorkflowEngine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.SimRuntime;
-import io.raftoral.workflow.Current;
-import io.raftoral.workflow.base.ApplicationFrames;
-import io.raftoral.workflow.engine.runtime.EngineRuntime.EngineThread;
+import io.raftoral.workflow.internal.engine.runtime.EngineRuntime.EngineThread;
+import io.raftoral.workflow.internal.spi.Current;
+import io.raftoral.workflow.internal.support.ApplicationFrames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;

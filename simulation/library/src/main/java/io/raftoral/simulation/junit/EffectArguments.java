@@ -1,10 +1,10 @@
 package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.StateKey;
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
-import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.payload.ArgumentFingerprints;
+import io.raftoral.workflow.internal.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.internal.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

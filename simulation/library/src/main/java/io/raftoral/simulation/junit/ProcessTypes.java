@@ -2,7 +2,7 @@ package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.annotated.Calls;
+import io.raftoral.workflow.internal.annotated.Calls;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.util.Arrays;
 import java.util.IdentityHashMap;

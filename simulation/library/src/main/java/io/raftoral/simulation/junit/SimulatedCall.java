@@ -2,8 +2,8 @@ package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.ExternalCalls;
 import io.raftoral.simulation.workflow.SimRuntime;
-import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.internal.spi.Current;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;

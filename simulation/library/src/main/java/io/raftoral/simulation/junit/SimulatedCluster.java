@@ -12,7 +12,7 @@ import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;

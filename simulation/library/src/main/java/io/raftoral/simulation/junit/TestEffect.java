@@ -1,14 +1,14 @@
 package io.raftoral.simulation.junit;
 
-import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.internal.payload.Payloads;
+import io.raftoral.workflow.internal.spi.Current;
+import io.raftoral.workflow.internal.wire.Format;
 import java.lang.reflect.Proxy;
 import java.lang.reflect.Type;
 import java.util.Collections;

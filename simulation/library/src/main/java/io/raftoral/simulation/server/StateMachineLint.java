@@ -1,13 +1,13 @@
 package io.raftoral.simulation.server;
 
-import io.raftoral.workflow.analysis.Application;
-import io.raftoral.workflow.analysis.PlainCode;
-import io.raftoral.workflow.bytecode.ClassIndex;
-import io.raftoral.workflow.bytecode.ClassSource;
+import io.raftoral.workflow.internal.analysis.Application;
+import io.raftoral.workflow.internal.analysis.PlainCode;
+import io.raftoral.workflow.internal.bytecode.ClassIndex;
+import io.raftoral.workflow.internal.lint.scan.Finding;
+import io.raftoral.workflow.internal.lint.scan.KnownCalls;
+import io.raftoral.workflow.internal.lint.scan.Scan;
+import io.raftoral.workflow.internal.support.ClassSource;
 import io.raftoral.workflow.lint.Rule;
-import io.raftoral.workflow.lint.scan.Finding;
-import io.raftoral.workflow.lint.scan.KnownCalls;
-import io.raftoral.workflow.lint.scan.Scan;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -11,9 +11,9 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.storage.table.TableStateStore;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.cluster.EngineConfig;
-import io.raftoral.workflow.engine.quarantine.CrashStore;
+import io.raftoral.workflow.internal.engine.WorkflowEngine;
+import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
+import io.raftoral.workflow.internal.engine.quarantine.CrashStore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

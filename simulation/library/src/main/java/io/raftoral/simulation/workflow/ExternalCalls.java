@@ -2,7 +2,7 @@ package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
-import io.raftoral.workflow.engine.runtime.EngineRuntime.EngineThread;
+import io.raftoral.workflow.internal.engine.runtime.EngineRuntime.EngineThread;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.raft.driver.StateMachine.Committed;
-import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.internal.engine.state.model.OwnerTable;
 
 /** The expected replicated state of the engine, against which the nodes are checked. */
 public interface ReferenceModel {

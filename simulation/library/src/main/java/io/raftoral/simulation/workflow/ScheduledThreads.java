@@ -1,6 +1,6 @@
 package io.raftoral.simulation.workflow;
 
-import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;

@@ -3,7 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
-import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.raftoral.simulation.workflow;
 
 import com.google.protobuf.Message;
 import io.raftoral.proto.v1.WorkflowProto;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.check.Invariant;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.internal.engine.WorkflowEngine;
+import io.raftoral.workflow.internal.wire.Answer;
+import io.raftoral.workflow.internal.wire.Request;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -22,7 +22,7 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.cluster.RetentionPolicy;
+import io.raftoral.workflow.internal.engine.cluster.RetentionPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -11,7 +11,7 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.state.store.DeferredWork;
+import io.raftoral.workflow.internal.engine.state.store.DeferredWork;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

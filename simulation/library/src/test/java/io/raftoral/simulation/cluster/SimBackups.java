@@ -6,11 +6,11 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.simulation.workflow.ObservedState;
 import io.raftoral.storage.StateStore;
 import io.raftoral.storage.table.TableStateStore;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.state.apply.Restores;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
-import io.raftoral.workflow.engine.state.store.StateImage;
+import io.raftoral.workflow.internal.engine.WorkflowEngine;
+import io.raftoral.workflow.internal.engine.state.apply.Restores;
+import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.internal.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.internal.engine.state.store.StateImage;
 import java.util.Objects;
 
 /** Copies the state of one simulated cluster into another. */

@@ -12,7 +12,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
-import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.internal.payload.Payloads;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;

@@ -24,7 +24,7 @@ import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.wire.CompletionToken;
+import io.raftoral.workflow.internal.wire.CompletionToken;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

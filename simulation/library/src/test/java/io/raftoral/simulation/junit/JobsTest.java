@@ -14,7 +14,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.bytecode.CodeRelease;
+import io.raftoral.workflow.internal.bytecode.CodeRelease;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;

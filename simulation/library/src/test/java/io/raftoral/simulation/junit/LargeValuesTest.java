@@ -19,7 +19,7 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.internal.client.ProtocolClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

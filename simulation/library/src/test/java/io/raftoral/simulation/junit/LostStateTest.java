@@ -18,7 +18,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

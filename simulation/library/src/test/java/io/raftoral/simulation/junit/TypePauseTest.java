@@ -27,7 +27,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.wire.PauseQueues;
+import io.raftoral.workflow.internal.wire.PauseQueues;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.time.Instant;

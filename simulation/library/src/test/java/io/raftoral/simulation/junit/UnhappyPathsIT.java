@@ -7,7 +7,7 @@ import io.raftoral.workflow.Replayer;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.internal.wire.Format;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,7 +5,6 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.QueueLimits;
@@ -15,6 +14,7 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.spi.ClientProvider;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;

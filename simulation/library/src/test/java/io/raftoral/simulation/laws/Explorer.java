@@ -5,7 +5,7 @@ import io.raftoral.simulation.laws.Execution.Event;
 import io.raftoral.simulation.laws.Execution.Injection;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;

@@ -9,7 +9,7 @@ import io.raftoral.simulation.laws.Ledger.Call;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.internal.wire.Answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.laws.Execution.Event;
 import io.raftoral.simulation.laws.ProgramSource.Dialect;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

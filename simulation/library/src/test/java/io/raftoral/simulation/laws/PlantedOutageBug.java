@@ -116,7 +116,7 @@ public enum PlantedOutageBug {
                   .pop()
                   .ldc("key")
                   .invokevirtual(
-                      ClassDesc.of("io.raftoral.workflow.engine.operation.RetryRules"),
+                      ClassDesc.of("io.raftoral.workflow.internal.engine.operation.RetryRules"),
                       "addJitter",
                       MethodTypeDesc.of(CD_long, CD_long, CD_String))));
 

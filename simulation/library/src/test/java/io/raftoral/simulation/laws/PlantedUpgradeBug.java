@@ -4,7 +4,7 @@ import io.raftoral.simulation.cluster.PatchingLoader;
 import io.raftoral.simulation.cluster.PatchingLoader.CallPatch;
 import io.raftoral.simulation.laws.UpgradeLaws.Law;
 import io.raftoral.simulation.laws.UpgradeSearch.Violation;
-import io.raftoral.workflow.base.RecordedRule;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import java.lang.constant.ClassDesc;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.raftoral.simulation.laws.Program.Change;
 import io.raftoral.simulation.laws.Program.Start;
 import io.raftoral.simulation.laws.Program.Topology;
 import io.raftoral.simulation.laws.ProgramSource.Dialect;
-import io.raftoral.workflow.base.OldRules;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.SplittableRandom;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.internal.engine.replica.Branch;
 import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.raftoral.console.web;
 
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpRequest;
-import io.raftoral.workflow.access.Caller;
+import io.raftoral.workflow.internal.access.Caller;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

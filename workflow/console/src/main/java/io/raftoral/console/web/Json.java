@@ -2,7 +2,7 @@ package io.raftoral.console.web;
 
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpAnswer;
-import io.raftoral.workflow.payload.AbsentPrimitives;
+import io.raftoral.workflow.internal.payload.AbsentPrimitives;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

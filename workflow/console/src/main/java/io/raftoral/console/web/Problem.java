@@ -9,7 +9,7 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.UpdateFailedException;
-import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.raftoral.console.web;
 
 import io.raftoral.transport.http.HttpAnswer;
-import io.raftoral.workflow.access.Permission;
+import io.raftoral.workflow.internal.access.Permission;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

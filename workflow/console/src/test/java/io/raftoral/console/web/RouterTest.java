@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
-import io.raftoral.workflow.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.access.AccessFile;
+import io.raftoral.workflow.internal.access.AccessFile;
+import io.raftoral.workflow.internal.spi.ClientProvider.RefusalDetail;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

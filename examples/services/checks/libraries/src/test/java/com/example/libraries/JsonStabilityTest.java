@@ -3,7 +3,7 @@ package com.example.libraries;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.internal.payload.Payloads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

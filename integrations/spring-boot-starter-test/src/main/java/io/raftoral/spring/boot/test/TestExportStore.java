@@ -1,7 +1,7 @@
 package io.raftoral.spring.boot.test;
 
 import io.raftoral.workflow.ObjectStore;
-import io.raftoral.workflow.base.TestOutput;
+import io.raftoral.workflow.internal.support.TestOutput;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URL;

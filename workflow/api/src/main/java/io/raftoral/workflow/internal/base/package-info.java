@@ -1,0 +1,7 @@
+/** Utilities that the API and the engine share. Depends only on the JDK. */
+@ApiStatus.Internal
+@NullMarked
+package io.raftoral.workflow.internal.base;
+
+import org.jetbrains.annotations.ApiStatus;
+import org.jspecify.annotations.NullMarked;

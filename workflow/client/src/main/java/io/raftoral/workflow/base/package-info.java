@@ -1,7 +1,0 @@
-/** Utilities that the API and the engine share. Depends only on the JDK. */
-@ApiStatus.Internal
-@NullMarked
-package io.raftoral.workflow.base;
-
-import org.jetbrains.annotations.ApiStatus;
-import org.jspecify.annotations.NullMarked;

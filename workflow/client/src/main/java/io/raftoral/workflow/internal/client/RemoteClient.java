@@ -1,0 +1,128 @@
+package io.raftoral.workflow.internal.client;
+
+import io.raftoral.transport.NettyRequestChannel;
+import io.raftoral.transport.RequestChannel;
+import io.raftoral.transport.Security;
+import io.raftoral.workflow.ClientInterceptor;
+import io.raftoral.workflow.ClientOptions;
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.ValueCodec;
+import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.spi.HostPort;
+import io.raftoral.workflow.internal.wire.Answer;
+import io.raftoral.workflow.internal.wire.Request;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Creates clients that connect over the network. */
+public final class RemoteClient implements ClientProvider {
+  /** For the service loader. */
+  public RemoteClient() {}
+
+  @Override
+  public RaftoralClient of(
+      Supplier<RaftoralNode> node,
+      Duration timeout,
+      List<ClientInterceptor> interceptors,
+      @Nullable ValueCodec codec) {
+    return new ProtocolClient(new NodeRequester(node), timeout, interceptors, codec);
+  }
+
+  @Override
+  public RaftoralClient connect(ClientOptions options) {
+    Security security = Certificates.security(options.certificates(), options.insecure());
+    return connect(
+        options,
+        address ->
+            NettyRequestChannel.connect(
+                address.host(), address.port(), options.cluster(), security));
+  }
+
+  @Override
+  public RaftoralClient withPayloadStore(RaftoralClient client, PayloadStore store) {
+    return ((ProtocolClient) client).withPayloadStore(store);
+  }
+
+  @Override
+  public RaftoralClient withCodec(RaftoralClient client, Supplier<@Nullable ValueCodec> codec) {
+    return ((ProtocolClient) client).withCodec(codec);
+  }
+
+  /** Creates a bare requester, which a joining node uses to contact the cluster. */
+  public static Requester requester(List<HostPort> addresses, String cluster, Security security) {
+    return new NetworkRequester(
+        addresses,
+        address -> NettyRequestChannel.connect(address.host(), address.port(), cluster, security));
+  }
+
+  /** A client whose connections {@code connector} makes. */
+  public static RaftoralClient connect(
+      ClientOptions options, Function<HostPort, RequestChannel> connector) {
+    List<HostPort> addresses =
+        options.addresses().stream()
+            .map(address -> checked(HostPort.parse("node address", address), options))
+            .toList();
+    return new ProtocolClient(
+        new NetworkRequester(addresses, connector),
+        options.timeout(),
+        options.interceptors(),
+        options.valueCodec());
+  }
+
+  private static HostPort checked(HostPort address, ClientOptions options) {
+    if (address.port() == 0) {
+      throw new ConfigurationException("node address " + address + ": cannot connect to port 0");
+    }
+    if (options.certificates() == null && !options.insecure() && !address.isLoopback()) {
+      throw new ConfigurationException(
+          "node address "
+              + address
+              + " is on another machine, and connections are not encrypted:"
+              + " configure a certificate with tls, allow plaintext with insecure, or use a loopback address");
+    }
+    return address;
+  }
+
+  /**
+   * Sends requests to a node in this process, which may not have started yet or may be replaced.
+   */
+  private record NodeRequester(Supplier<RaftoralNode> node) implements Requester {
+    @Override
+    public Answer ask(Request request, Deadline deadline) {
+      return current().ask(request, deadline);
+    }
+
+    @Override
+    public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
+      return current().askNode(address, request, timeoutMs);
+    }
+
+    @Override
+    public String localNode() {
+      try {
+        return current().localNode();
+      } catch (RuntimeException notRunning) {
+        // Requests report this failure.
+        return "";
+      }
+    }
+
+    private Requester current() {
+      if (!(node.get().client() instanceof ProtocolClient client)) {
+        throw new UnsupportedOperationException("the node was not started by Raftoral");
+      }
+      return client.requester();
+    }
+
+    /** Closing the client does not close the node. */
+    @Override
+    public void close() {}
+  }
+}

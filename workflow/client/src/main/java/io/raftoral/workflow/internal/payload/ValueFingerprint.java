@@ -1,0 +1,226 @@
+package io.raftoral.workflow.internal.payload;
+
+import java.lang.reflect.Array;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
+import java.time.Instant;
+import java.time.temporal.TemporalAccessor;
+import java.time.temporal.TemporalAmount;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes a short hash of the data that JSON would preserve. It is stable across JVMs and, as far
+ * as possible, across builds: it ignores class names, and the null, zero and empty values that a
+ * new field defaults to.
+ *
+ * <p>Only strings, numbers, times, enums, JDK collections and {@linkplain ValueFields pure data
+ * objects} are hashed. Other objects, such as connections, legitimately differ between nodes. The
+ * order of sets and maps is ignored.
+ *
+ * <p>To bound the cost, long strings and lists are hashed only in part.
+ */
+final class ValueFingerprint {
+  /** Stands for a value that cannot be compared. */
+  static final int NONE = 0;
+
+  /** The maximum number of values hashed, including nested ones. */
+  static final int MAX_VALUES = 1_000;
+
+  /** The maximum length of a string or array that is hashed completely. */
+  static final int MAX_LENGTH = 16 << 10;
+
+  private static final int MAX_DEPTH = 30;
+
+  /** Numbers with fewer digits fit into a long. */
+  private static final int LONG_DIGITS = 19;
+
+  private static final int BITS = 24;
+  private static final long ABSENT = 0;
+
+  private int remainingValues = MAX_VALUES;
+  private int depth;
+
+  /** The number of unordered collections that enclose the current value. */
+  private int unorderedDepth;
+
+  private ValueFingerprint() {}
+
+  /** A value cannot be compared. */
+  private static final class Incomparable extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private Incomparable() {
+      super("no value that can be compared", null, false, false);
+    }
+  }
+
+  /** The hash of a value, of 24 bits and never 0; {@link #NONE} if it cannot be compared. */
+  static int of(@Nullable Object value) {
+    try {
+      long hash = mixed(new ValueFingerprint().hash(value));
+      int fingerprint = (int) (hash >>> Long.SIZE - BITS);
+      return fingerprint == NONE ? 1 : fingerprint;
+    } catch (RuntimeException | StackOverflowError incomparable) {
+      // This includes a concurrent modification of a collection.
+      return NONE;
+    }
+  }
+
+  private static long mixed(long hash) {
+    long mixed = (hash ^ hash >>> 32) * 0x9E37_79B9_7F4A_7C15L;
+    return (mixed ^ mixed >>> 29) * 0xBF58_476D_1CE4_E5B9L;
+  }
+
+  private long hash(@Nullable Object value) {
+    remainingValues--;
+    return switch (value) {
+      case null -> ABSENT;
+      case String text -> text(text);
+      case Integer ignored -> ((Number) value).longValue();
+      case Long ignored -> ((Number) value).longValue();
+      case Short ignored -> ((Number) value).longValue();
+      case Byte ignored -> ((Number) value).longValue();
+      case Record record -> object(record);
+      case Boolean flag -> flag ? 1 : ABSENT;
+      case Enum<?> constant -> text(constant.name());
+      case Double number -> number == 0 ? ABSENT : Double.doubleToLongBits(number);
+      case Float number -> number == 0 ? ABSENT : Double.doubleToLongBits(number);
+      case BigDecimal number -> decimal(number.stripTrailingZeros());
+      case BigInteger number -> number.signum() == 0 ? ABSENT : text(number.toString());
+      case Character letter -> letter;
+      case UUID id -> mixed(id.getMostSignificantBits()) + id.getLeastSignificantBits();
+      case Instant time -> mixed(time.getEpochSecond()) + time.getNano();
+      case TemporalAccessor time when isPlatform(time) -> text(time.toString());
+      case TemporalAmount time when isPlatform(time) -> text(time.toString());
+      case URI address -> text(address.toString());
+      case Locale locale -> text(locale.toLanguageTag());
+      case Optional<?> optional -> optional.isPresent() ? hash(optional.get()) : ABSENT;
+      case List<?> list when isPlatform(list) -> ordered(list, list.size());
+      case Collection<?> collection when isPlatform(collection) -> unordered(collection);
+      case Map<?, ?> map when isPlatform(map) && !(map instanceof WeakHashMap) ->
+          unordered(map.entrySet());
+      case Map.Entry<?, ?> entry when unorderedDepth > 0 ->
+          mixed(hash(entry.getKey())) * 31 + hash(entry.getValue());
+      default -> value.getClass().isArray() ? array(value) : object(value);
+    };
+  }
+
+  private static long decimal(BigDecimal number) {
+    return number.signum() == 0
+        ? ABSENT
+        : number.precision() < LONG_DIGITS
+            ? mixed(number.unscaledValue().longValue()) + number.scale()
+            : text(number.toString());
+  }
+
+  private static boolean isPlatform(Object value) {
+    String type = value.getClass().getName();
+    return type.startsWith("java.") || type.startsWith("kotlin.collections.");
+  }
+
+  private static long text(String text) {
+    int length = text.length();
+    return length <= MAX_LENGTH
+        ? text.hashCode()
+        : mixed(text.substring(0, MAX_LENGTH / 2).hashCode())
+            + mixed(text.substring(length - MAX_LENGTH / 2).hashCode()) * 31
+            + length;
+  }
+
+  private long array(Object array) {
+    if (array instanceof Object[] elements) {
+      return ordered(Arrays.asList(elements), elements.length);
+    }
+    int length = Array.getLength(array);
+    long hash = length;
+    if (array instanceof byte[] bytes) {
+      for (int i = 0; i < Math.min(length, MAX_LENGTH); i++) {
+        hash = hash * 31 + bytes[i];
+      }
+      return hash;
+    }
+    for (int i = 0; i < length; i++) {
+      if (remainingValues <= 0) {
+        checkPartialHashAllowed();
+        break;
+      }
+      hash = hash * 31 + hash(Array.get(array, i));
+    }
+    return hash;
+  }
+
+  private long ordered(Iterable<?> elements, int size) {
+    long hash = size;
+    enter();
+    for (Object element : elements) {
+      if (remainingValues <= 0) {
+        checkPartialHashAllowed();
+        break;
+      }
+      hash = mixed(hash * 31 + hash(element));
+    }
+    depth--;
+    return hash;
+  }
+
+  /**
+   * Called when {@link #MAX_VALUES} is reached. Throws inside an unordered collection, where a
+   * partial hash would depend on the iteration order.
+   */
+  private void checkPartialHashAllowed() {
+    if (unorderedDepth > 0) {
+      throw new Incomparable();
+    }
+  }
+
+  private long unordered(Collection<?> elements) {
+    long hash = elements.size();
+    if (elements.size() > remainingValues) {
+      checkPartialHashAllowed();
+      return hash;
+    }
+    enter();
+    unorderedDepth++;
+    for (Object element : elements) {
+      hash += mixed(hash(element) + 1);
+      if (remainingValues <= 0) {
+        throw new Incomparable();
+      }
+    }
+    unorderedDepth--;
+    depth--;
+    return hash;
+  }
+
+  private long object(Object value) {
+    ValueFields fields = ValueFields.of(value.getClass());
+    if (fields == null) {
+      throw new Incomparable();
+    }
+    enter();
+    long hash = ABSENT;
+    for (ValueFields.Field field : fields.all()) {
+      long fieldHash = hash(field.of(value));
+      if (fieldHash != ABSENT) {
+        hash += mixed(fieldHash + field.nameHash());
+      }
+    }
+    depth--;
+    return hash;
+  }
+
+  private void enter() {
+    if (++depth > MAX_DEPTH) {
+      throw new Incomparable();
+    }
+  }
+}

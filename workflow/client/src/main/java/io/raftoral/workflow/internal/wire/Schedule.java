@@ -1,0 +1,682 @@
+package io.raftoral.workflow.internal.wire;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.internal.payload.Envelopes;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stored schedule.
+ *
+ * @param input each run's input as JSON; must not be modified
+ * @param catchUpMs the catch-up window: a time that was missed by more is skipped
+ * @param headers each run's headers; empty in format 1
+ * @param progress the schedule's mutable state
+ * @param revision identifies this state for conditional changes; set only in responses
+ * @param queue the queue for its runs; null if they start immediately, and before format 3
+ * @param inputWrites the latest changes of the input, oldest first; empty in responses, and before
+ *     format 6
+ * @param runTimeoutMs the timeout of each run; 0 if there is none
+ * @param window its start and end; unlimited before format 9
+ */
+public record Schedule(
+    String id,
+    String type,
+    byte[] input,
+    ScheduleTiming timing,
+    OverlapPolicy overlap,
+    long catchUpMs,
+    Map<String, String> headers,
+    long createdMs,
+    Progress progress,
+    String revision,
+    @Nullable QueueEntry queue,
+    List<InputWrite> inputWrites,
+    long runTimeoutMs,
+    ScheduleWindow window) {
+  /** The placeholder for an absent time. */
+  public static final long NEVER = -1;
+
+  private static final String REVISION_SEPARATOR = "-";
+
+  /** The maximum number of {@link #inputWrites}. */
+  public static final int MAX_INPUT_WRITES = 16;
+
+  /** When an input was written, and for which version of the workflow type. */
+  public record InputWrite(long timeMs, int version) {}
+
+  /** Creates a schedule without input writes, a run timeout, a start or an end. */
+  public Schedule(
+      String id,
+      String type,
+      byte[] input,
+      ScheduleTiming timing,
+      OverlapPolicy overlap,
+      long catchUpMs,
+      Map<String, String> headers,
+      long createdMs,
+      Progress progress,
+      String revision,
+      @Nullable QueueEntry queue) {
+    this(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        List.of(),
+        0,
+        ScheduleWindow.ALWAYS);
+  }
+
+  /** Creates a schedule without a revision. */
+  public Schedule(
+      String id,
+      String type,
+      byte[] input,
+      ScheduleTiming timing,
+      OverlapPolicy overlap,
+      long catchUpMs,
+      Map<String, String> headers,
+      long createdMs,
+      Progress progress) {
+    this(id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, "", null);
+  }
+
+  /** Returns a copy with another queue, or with none. */
+  public Schedule withQueue(@Nullable QueueEntry newValue) {
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        newValue,
+        inputWrites,
+        runTimeoutMs,
+        window);
+  }
+
+  /** Returns a copy with another run timeout; 0 means none. */
+  public Schedule withRunTimeoutMs(long newValue) {
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        inputWrites,
+        newValue,
+        window);
+  }
+
+  /** Returns a copy with another start and end. */
+  public Schedule withWindow(ScheduleWindow newValue) {
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        inputWrites,
+        runTimeoutMs,
+        newValue);
+  }
+
+  /** Returns a copy with the last {@link #MAX_INPUT_WRITES} of the given writes. */
+  public Schedule withInputWrites(List<InputWrite> writes) {
+    List<InputWrite> kept =
+        writes.stream().skip(Math.max(0, writes.size() - MAX_INPUT_WRITES)).toList();
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        kept,
+        runTimeoutMs,
+        window);
+  }
+
+  /**
+   * A schedule's mutable state.
+   *
+   * @param nextMs the next due time; {@link #NEVER} if there is none or the schedule is paused
+   * @param version the type version to start
+   * @param lastMs the due time of the last run started, or {@link #NEVER}
+   * @param lastWorkflowId that run's ID, or empty
+   * @param started the number of runs started
+   * @param skipped the number of due times skipped
+   * @param waiting due times that are buffered until the previous run finishes, in order
+   * @param passedMs all times up to this one have been processed; {@link #NEVER} in format 1
+   * @param ends the outcomes of the latest runs, newest first; empty before format 3
+   * @param skips the due times to warn about; not stored before format 7
+   */
+  public record Progress(
+      boolean paused,
+      long nextMs,
+      int version,
+      long lastMs,
+      String lastWorkflowId,
+      long started,
+      long skipped,
+      List<Long> waiting,
+      long passedMs,
+      List<End> ends,
+      ScheduleSkips skips) {
+    /** The initial state. */
+    public static final Progress NONE =
+        new Progress(false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of());
+
+    /** The maximum number of run outcomes that are kept. */
+    static final int MAX_ENDS = 10;
+
+    /** Copies the lists. */
+    public Progress {
+      waiting = List.copyOf(waiting);
+      ends = List.copyOf(ends);
+    }
+
+    /** Creates progress without skips to warn about. */
+    public Progress(
+        boolean paused,
+        long nextMs,
+        int version,
+        long lastMs,
+        String lastWorkflowId,
+        long started,
+        long skipped,
+        List<Long> waiting,
+        long passedMs,
+        List<End> ends) {
+      this(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          ScheduleSkips.NONE);
+    }
+
+    public Progress withSkips(ScheduleSkips newValue) {
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          newValue);
+    }
+
+    /** Returns a copy that records a finished run. */
+    public Progress ended(End end) {
+      List<End> newest = Stream.concat(Stream.of(end), ends.stream()).limit(MAX_ENDS).toList();
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          newest,
+          skips);
+    }
+
+    /** Whether the last two runs have failed. */
+    public boolean isFailing() {
+      return ends.size() > 1 && ends.stream().limit(2).allMatch(End::failed);
+    }
+
+    /** Returns a copy with another due time. */
+    public Progress due(long newValue) {
+      return new Progress(
+          paused,
+          newValue,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          skips);
+    }
+
+    /** Returns a copy in which all times up to {@code newValue} are processed. */
+    public Progress passed(long newValue) {
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          newValue,
+          ends,
+          skips);
+    }
+
+    /** Returns a copy with another type version; 0 keeps the current one. */
+    public Progress versioned(int newValue) {
+      return new Progress(
+          paused,
+          nextMs,
+          newValue == 0 ? version : newValue,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          skips);
+    }
+
+    public Progress pause(boolean newValue) {
+      return new Progress(
+          newValue,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          skips);
+    }
+
+    public Progress started(long atMs, String workflowId) {
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          atMs,
+          workflowId,
+          started + 1,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          skips.afterStart(atMs));
+    }
+
+    public Progress skipped(long more) {
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped + more,
+          waiting,
+          passedMs,
+          ends,
+          skips);
+    }
+
+    /** Returns a copy that buffers one more due time. */
+    public Progress waits(long atMs) {
+      List<Long> longer = new ArrayList<>(waiting);
+      longer.add(atMs);
+      return waiting(longer);
+    }
+
+    public Progress waiting(List<Long> newValue) {
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          newValue,
+          passedMs,
+          ends,
+          skips);
+    }
+  }
+
+  /**
+   * The outcome of a run that the schedule started.
+   *
+   * @param dueMs the scheduled time of the run
+   */
+  public record End(long dueMs, long endedMs, RunStatus status) {
+    private static final String PREFIX = "STATUS_";
+
+    boolean failed() {
+      return status == RunStatus.FAILED || status == RunStatus.TIMED_OUT;
+    }
+
+    private WorkflowProto.Schedule.End encode() {
+      return WorkflowProto.Schedule.End.newBuilder()
+          .setDueMs(dueMs)
+          .setEndedMs(endedMs)
+          .setStatus(WorkflowProto.RunHead.Status.valueOf(PREFIX + status))
+          .build();
+    }
+
+    private static End decode(WorkflowProto.Schedule.End end) {
+      return new End(
+          end.getDueMs(),
+          end.getEndedMs(),
+          RunStatus.valueOf(end.getStatus().name().substring(PREFIX.length())));
+    }
+  }
+
+  /** Returns a copy with other progress. */
+  public Schedule with(Progress newValue) {
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        newValue,
+        "",
+        queue,
+        inputWrites,
+        runTimeoutMs,
+        window);
+  }
+
+  /** Returns a copy without the input, which keeps listings small. */
+  public Schedule withoutInput() {
+    return withInput(new byte[0]);
+  }
+
+  /** Returns a copy with another input, and without input writes. */
+  public Schedule withInput(byte[] newValue) {
+    return new Schedule(
+        id,
+        type,
+        newValue,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        List.of(),
+        runTimeoutMs,
+        window);
+  }
+
+  /** Returns a copy with its revision, for responses. */
+  public Schedule seen() {
+    return withRevision(settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns());
+  }
+
+  private Schedule withRevision(String newValue) {
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        newValue,
+        queue,
+        List.of(),
+        runTimeoutMs,
+        window);
+  }
+
+  /**
+   * Whether the schedule is unchanged since a revision.
+   *
+   * @param seen the expected revision; empty for any
+   * @param runs whether starting a run counts as a change
+   */
+  public boolean isAs(String seen, boolean runs) {
+    return seen.isEmpty()
+        || seen.equals(settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns())
+        || !runs && seen.startsWith(settingsFingerprint() + REVISION_SEPARATOR);
+  }
+
+  /** Returns a fingerprint of the schedule's settings. */
+  private String settingsFingerprint() {
+    Progress pauseState = Progress.NONE.pause(progress.paused);
+    byte[] bytes =
+        new Schedule(
+                id,
+                type,
+                input,
+                timing,
+                overlap,
+                catchUpMs,
+                headers,
+                createdMs,
+                pauseState,
+                "",
+                queue,
+                List.of(),
+                runTimeoutMs,
+                window)
+            .encode()
+            .toByteArray();
+    try {
+      return HexFormat.of()
+          .formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, Long.BYTES);
+    } catch (NoSuchAlgorithmException missing) {
+      throw new IllegalStateException("every Java platform has SHA-256", missing);
+    }
+  }
+
+  /** Returns the number of runs that were started or are buffered. */
+  private long startedOrBufferedRuns() {
+    return progress.started + progress.waiting.size();
+  }
+
+  /** Whether both schedules have the same definition. */
+  public boolean sameAs(Schedule other) {
+    return id.equals(other.id)
+        && type.equals(other.type)
+        && Envelopes.compare(input, other.input) == Envelopes.Comparison.SAME
+        && timing.equals(other.timing)
+        && window.equals(other.window)
+        && overlap == other.overlap
+        && catchUpMs == other.catchUpMs
+        && runTimeoutMs == other.runTimeoutMs
+        && headers.equals(other.headers)
+        && Objects.equals(queue, other.queue);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Schedule that
+        && sameAs(that)
+        && createdMs == that.createdMs
+        && progress.equals(that.progress);
+  }
+
+  @Override
+  public int hashCode() {
+    return id.hashCode();
+  }
+
+  /** Converts this schedule to protobuf. */
+  public WorkflowProto.Schedule encode() {
+    WorkflowProto.Schedule.Builder builder =
+        WorkflowProto.Schedule.newBuilder()
+            .setId(id)
+            .setType(type)
+            .setInput(UnsafeByteOperations.unsafeWrap(input))
+            .setOverlap(overlap(overlap))
+            .setCatchUpMs(catchUpMs)
+            .setRunTimeoutMs(runTimeoutMs)
+            .setCreatedMs(createdMs)
+            .setPaused(progress.paused)
+            .setTypeVersion(progress.version)
+            .setLastWorkflowId(progress.lastWorkflowId)
+            .setStarted(progress.started)
+            .setSkipped(progress.skipped)
+            .addAllWaitingMs(progress.waiting)
+            .addAllHeaders(WireCodec.encode(headers))
+            .addAllEnds(progress.ends.stream().map(End::encode).toList())
+            .setRevision(revision);
+    switch (timing) {
+      case ScheduleTiming.Cron cron -> builder.setCron(cron.expression()).setZone(cron.zone());
+      case ScheduleTiming.Every every -> builder.setEveryMs(every.period().toMillis());
+    }
+    window.encode(builder);
+    inputWrites.forEach(
+        write ->
+            builder.addInputWrites(
+                WorkflowProto.Schedule.InputWrite.newBuilder()
+                    .setTimeMs(write.timeMs)
+                    .setTypeVersion(write.version)));
+    if (queue != null) {
+      builder.setQueue(QueueCodec.encode(queue));
+    }
+    if (progress.nextMs != NEVER) {
+      builder.setNextMs(progress.nextMs);
+    }
+    if (progress.lastMs != NEVER) {
+      builder.setLastMs(progress.lastMs);
+    }
+    if (progress.passedMs != NEVER) {
+      builder.setPassedMs(progress.passedMs);
+    }
+    if (!progress.skips.equals(ScheduleSkips.NONE)) {
+      builder.setSkips(progress.skips.encode());
+    }
+    return builder.build();
+  }
+
+  /**
+   * Converts a schedule from protobuf.
+   *
+   * @throws io.raftoral.workflow.ConfigurationException if it is invalid
+   */
+  public static Schedule decode(WorkflowProto.Schedule in) {
+    return new Schedule(
+        in.getId(),
+        in.getType(),
+        in.getInput().toByteArray(),
+        timing(in),
+        overlap(in.getOverlap()),
+        in.getCatchUpMs(),
+        WireCodec.decode(in.getHeadersList()),
+        in.getCreatedMs(),
+        new Progress(
+            in.getPaused(),
+            in.hasNextMs() ? in.getNextMs() : NEVER,
+            in.getTypeVersion(),
+            in.hasLastMs() ? in.getLastMs() : NEVER,
+            in.getLastWorkflowId(),
+            in.getStarted(),
+            in.getSkipped(),
+            in.getWaitingMsList(),
+            in.hasPassedMs() ? in.getPassedMs() : NEVER,
+            in.getEndsList().stream().map(End::decode).toList(),
+            ScheduleSkips.decode(in.getSkips())),
+        in.getRevision(),
+        in.hasQueue() ? QueueCodec.decode(in.getQueue()) : null,
+        in.getInputWritesList().stream()
+            .map(write -> new InputWrite(write.getTimeMs(), write.getTypeVersion()))
+            .toList(),
+        in.getRunTimeoutMs(),
+        ScheduleWindow.decode(in));
+  }
+
+  private static ScheduleTiming timing(WorkflowProto.Schedule in) {
+    return in.getCron().isEmpty()
+        ? ScheduleTiming.every(Duration.ofMillis(in.getEveryMs()))
+        : new ScheduleTiming.Cron(in.getCron(), in.getZone());
+  }
+
+  private static WorkflowProto.Overlap overlap(OverlapPolicy policy) {
+    return switch (policy) {
+      case SKIP -> WorkflowProto.Overlap.OVERLAP_SKIP;
+      case ALLOW -> WorkflowProto.Overlap.OVERLAP_ALLOW;
+      case BUFFER_ONE -> WorkflowProto.Overlap.OVERLAP_BUFFER_ONE;
+      case BUFFER_ALL -> WorkflowProto.Overlap.OVERLAP_BUFFER_ALL;
+      case CANCEL_OTHER -> WorkflowProto.Overlap.OVERLAP_CANCEL_OTHER;
+      case TERMINATE_OTHER -> WorkflowProto.Overlap.OVERLAP_TERMINATE_OTHER;
+    };
+  }
+
+  private static OverlapPolicy overlap(WorkflowProto.Overlap policy) {
+    return switch (policy) {
+      case OVERLAP_SKIP -> OverlapPolicy.SKIP;
+      case OVERLAP_ALLOW -> OverlapPolicy.ALLOW;
+      case OVERLAP_BUFFER_ONE -> OverlapPolicy.BUFFER_ONE;
+      case OVERLAP_BUFFER_ALL -> OverlapPolicy.BUFFER_ALL;
+      case OVERLAP_CANCEL_OTHER -> OverlapPolicy.CANCEL_OTHER;
+      case OVERLAP_TERMINATE_OTHER -> OverlapPolicy.TERMINATE_OTHER;
+      case UNRECOGNIZED ->
+          throw new UnknownCommandException("what a schedule does when runs overlap");
+    };
+  }
+}

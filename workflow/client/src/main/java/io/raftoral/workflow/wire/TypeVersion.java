@@ -1,4 +1,0 @@
-package io.raftoral.workflow.wire;
-
-/** A version of a workflow type. */
-public record TypeVersion(String type, int version) {}

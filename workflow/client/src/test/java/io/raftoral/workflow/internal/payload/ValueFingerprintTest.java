@@ -1,0 +1,177 @@
+package io.raftoral.workflow.internal.payload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.math.BigDecimal;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests which values have a fingerprint, and when fingerprints are equal. */
+class ValueFingerprintTest {
+  record Money(BigDecimal amount, TimeUnit unit) {}
+
+  record Order(String id, Money price, List<String> items) {}
+
+  /** {@link Order} with the fields that a later release of the application adds. */
+  record LaterOrder(
+      String id, Money price, List<String> items, @Nullable String note, int priority) {}
+
+  record Traced(String id, @JsonIgnore long createdNanos) {}
+
+  record Node(String name, List<Object> next) {}
+
+  /** A bean. */
+  public static class Address {
+    private String city = "";
+
+    public String getCity() {
+      return city;
+    }
+
+    public void setCity(String city) {
+      this.city = city;
+    }
+  }
+
+  /** A service that counts calls of its getter. */
+  public static class Service {
+    private final AtomicInteger calls = new AtomicInteger();
+
+    public int getCalls() {
+      return calls.get();
+    }
+  }
+
+  private static Address address(String city) {
+    Address address = new Address();
+    address.setCity(city);
+    return address;
+  }
+
+  private static Order order(String id, String amount, String... items) {
+    return new Order(id, new Money(new BigDecimal(amount), TimeUnit.DAYS), List.of(items));
+  }
+
+  /** Equal values, made in several ways. */
+  static Stream<List<Object>> equivalentValuesHaveTheSameFingerprint() {
+    List<String> names = IntStream.range(0, 100).mapToObj(Integer::toString).toList();
+    List<String> backwards = new ArrayList<>(names);
+    Collections.reverse(backwards);
+    Map<String, Integer> map = new LinkedHashMap<>();
+    map.put("b", 2);
+    map.put("a", 1);
+    return Stream.of(
+        List.of(new String("text"), "text"),
+        List.of(order("o", "1.50", "a"), order("o", "1.5", "a")),
+        List.of(
+            order("o", "1", "a"),
+            new LaterOrder(
+                "o",
+                new Money(BigDecimal.ONE, TimeUnit.DAYS),
+                new ArrayList<>(List.of("a")),
+                null,
+                0)),
+        List.of(new LinkedHashSet<>(names), new LinkedHashSet<>(backwards)),
+        List.of(new HashSet<>(names), Set.copyOf(names)),
+        List.of(map, Map.of("a", 1, "b", 2)),
+        List.of(address("Bonn"), address("Bonn")),
+        List.of(Set.of(order("a", "1"), order("b", "1")), Set.of(order("b", "1"), order("a", "1"))),
+        List.of(1, 1L),
+        List.of(Optional.of("x"), Optional.of("x")));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void equivalentValuesHaveTheSameFingerprint(List<Object> values) {
+    assertThat(values.stream().map(ValueFingerprint::of).distinct())
+        .singleElement()
+        .isNotEqualTo(ValueFingerprint.NONE);
+  }
+
+  static Stream<List<Object>> differentValuesHaveDifferentFingerprints() {
+    String text = "x".repeat(1 << 20);
+    List<Integer> longList = IntStream.range(0, 100_000).boxed().toList();
+    List<Integer> longerList = IntStream.range(0, 100_001).boxed().toList();
+    return Stream.of(
+        List.of("a", "b"),
+        List.of(order("o", "1.50"), order("o", "1.51")),
+        List.of(order("o", "1", "a", "b"), order("o", "1", "b", "a")),
+        List.of(
+            new Money(BigDecimal.ONE, TimeUnit.DAYS), new Money(BigDecimal.ONE, TimeUnit.HOURS)),
+        List.of(Map.of("a", 1, "b", 2), Map.of("a", 2, "b", 1)),
+        List.of(address("Bonn"), address("Rom")),
+        List.of(new byte[] {1, 2}, new byte[] {2, 1}),
+        List.of(new int[] {1, 2}, new int[] {2, 1}),
+        List.of(text + "a", text + "b"),
+        List.of(longList, longerList),
+        List.of(
+            UUID.fromString("00000000-0000-0001-0000-000000000000"),
+            UUID.fromString("00000000-0000-0000-0000-000000000001")),
+        List.of(Instant.ofEpochMilli(1), Instant.ofEpochMilli(2)),
+        List.of(LocalDate.EPOCH, LocalDate.EPOCH.plusDays(1)),
+        List.of(Duration.ofSeconds(1), Duration.ofSeconds(2)),
+        List.of(0.1, 0.2));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void differentValuesHaveDifferentFingerprints(List<Object> values) {
+    assertThat(values.stream().map(ValueFingerprint::of).distinct())
+        .hasSize(2)
+        .doesNotContain(ValueFingerprint.NONE);
+  }
+
+  static Stream<Object> incomparableValuesHaveNoFingerprint() {
+    List<Object> cyclicList = new ArrayList<>();
+    cyclicList.add(cyclicList);
+    return Stream.of(
+        new Object(),
+        (Runnable) () -> {},
+        new Service(),
+        List.of("a", new Service()),
+        Map.of("a", new Object()),
+        Optional.of(Thread.currentThread()),
+        new Traced("a", System.nanoTime()),
+        Path.of("/tmp/n1"),
+        new Node("a", cyclicList),
+        // Only some elements would be hashed, depending on the iteration order.
+        Set.of(Set.copyOf(IntStream.range(0, 2_000).boxed().toList()), Set.of(1)),
+        Stream.of(1),
+        new AtomicInteger(1),
+        ValueFingerprintTest.class);
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void incomparableValuesHaveNoFingerprint(Object value) {
+    assertThat(ValueFingerprint.of(value)).isEqualTo(ValueFingerprint.NONE);
+  }
+
+  @Test
+  void nullHasItsOwnFingerprint() {
+    assertThat(ValueFingerprint.of(null))
+        .isNotEqualTo(ValueFingerprint.NONE)
+        .isNotEqualTo(ValueFingerprint.of("a"));
+  }
+}

@@ -1,5 +1,0 @@
-/** Tests of the runtime support for woven classes. */
-@NullMarked
-package io.raftoral.workflow.weave;
-
-import org.jspecify.annotations.NullMarked;

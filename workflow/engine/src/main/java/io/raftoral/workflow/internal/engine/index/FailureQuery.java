@@ -1,0 +1,99 @@
+package io.raftoral.workflow.internal.engine.index;
+
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.internal.engine.state.model.RunHead;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.wire.Result;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The failure condition of a search. The index keeps only the start of each message, without its
+ * numbers, so it cannot decide every condition; the remaining runs are checked against their stored
+ * failure.
+ */
+final class FailureQuery {
+  /**
+   * The maximum number of {@code #} wildcards, each of which matches a number or an ID. The limit
+   * bounds the recursion of the regular expression, and no {@link FailureDictionary} entry has more
+   * of them.
+   */
+  private static final int MAX_WILDCARDS = 200;
+
+  private static final Pattern ID_CHARACTERS = Pattern.compile("[0-9a-f#-]+");
+
+  /** Whether the runs of a dictionary entry match. */
+  enum Verdict {
+    YES,
+    NO,
+    UNDECIDED
+  }
+
+  private final String lowerCase;
+  private final boolean hasDigits;
+
+  /** The parts of the query that no number or ID can contain, and that an entry therefore keeps. */
+  private final List<String> fragments;
+
+  private final Pattern pattern;
+
+  FailureQuery(String searchString) {
+    lowerCase = searchString.toLowerCase(Locale.ROOT);
+    hasDigits = searchString.chars().anyMatch(each -> each >= '0' && each <= '9');
+    fragments = ID_CHARACTERS.splitAsStream(lowerCase).distinct().toList();
+    String[] literals = lowerCase.split("#", -1);
+    if (literals.length > MAX_WILDCARDS + 1) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "the failure to search for may contain # at most " + MAX_WILDCARDS + " times");
+    }
+    String notWithinNumber = "(?!(?<=[0-9])[0-9])";
+    pattern =
+        Pattern.compile(
+            Stream.of(literals)
+                .map(Pattern::quote)
+                .collect(
+                    Collectors.joining(
+                        "(?>#|" + FailureDictionary.NUMBERS + ")",
+                        notWithinNumber,
+                        notWithinNumber)));
+  }
+
+  /** Whether the query has a number, which release 0.4.0 treated as a wildcard. */
+  boolean hasDigits() {
+    return hasDigits;
+  }
+
+  /** Evaluates the condition for an entry of the {@link FailureDictionary}. */
+  Verdict evaluate(String entry) {
+    String text = entry.toLowerCase(Locale.ROOT);
+    if (text.contains(lowerCase)) {
+      return Verdict.YES;
+    }
+    return text.endsWith(FailureDictionary.ELLIPSIS)
+            || hasDigits && text.contains("#") && fragments.stream().allMatch(text::contains)
+        ? Verdict.UNDECIDED
+        : Verdict.NO;
+  }
+
+  /** Evaluates the condition for a stored run. A run that has just been deleted does not match. */
+  boolean matches(StateReader reader, int slot, long run) {
+    RunInfo info = reader.info(slot, run);
+    RunHead head = reader.headOrNull(slot, run);
+    try {
+      return info != null
+          && head != null
+          && reader.result(info, head) instanceof Result.Failure failure
+          && (pattern
+                  .matcher(FailureDictionary.readableText(failure).toLowerCase(Locale.ROOT))
+                  .find()
+              || !hasDigits && evaluate(FailureDictionary.of(failure)) == Verdict.YES);
+    } catch (IllegalStateException deleted) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package io.raftoral.workflow.internal.engine.operation;
+
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.EffectVerifier;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.internal.base.LibraryStep;
+import io.raftoral.workflow.internal.engine.replica.Work;
+import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
+import java.lang.reflect.Type;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The final options of one side effect call; {@link EffectCall} describes them.
+ *
+ * @param argumentFingerprints the argument fingerprints that are compared with the journal; null if
+ *     arguments are not compared
+ * @param verifiesAllFailures whether any exception of an at-most-once attempt is doubted, unless it
+ *     is known to be definite
+ * @param hasDefaultRetry whether the code states no retry policy, and {@code retry} is the default
+ */
+record EffectOptions<T extends @Nullable Object>(
+    String name,
+    Type type,
+    @Nullable EffectBody<T> body,
+    RemoteBody.@Nullable Call task,
+    Delivery delivery,
+    RetryPolicy retry,
+    boolean thenWait,
+    boolean readOnly,
+    boolean rejectsLateRequests,
+    long timeoutMs,
+    long totalTimeoutMs,
+    long heartbeatTimeoutMs,
+    long cancellationWaitMs,
+    boolean finishOnCancel,
+    @Nullable QueueEntry queueEntry,
+    @Nullable EffectVerifier<T> verifier,
+    Consumer<T> noOp,
+    boolean platformThread,
+    @Nullable RecordedInput input,
+    @Nullable ArgumentFingerprints argumentFingerprints,
+    KeyScope keyScope,
+    boolean verifiesAllFailures,
+    boolean hasDefaultRetry) {
+  /** Whether no warning needs to name the step. */
+  boolean leavesNothing() {
+    return readOnly || body instanceof LibraryStep.Harmless;
+  }
+
+  Work.Subject subject(boolean isExpected) {
+    return new Work.Subject(name, false, rejectsLateRequests, isExpected);
+  }
+
+  /** Which attempts share an idempotency key. */
+  enum KeyScope {
+    ATTEMPT,
+    CALL,
+
+    /**
+     * A stored run of an older edition, whose class opts in. Older code may have begun the current
+     * attempt with its own key, so the attempt keeps that key, and passes it on if it fails.
+     */
+    REMAINING_ATTEMPTS
+  }
+}

@@ -1,0 +1,139 @@
+package io.raftoral.workflow.internal.engine.replica;
+
+/**
+ * Why a step or child is in the {@link WorkLedger}, with the text that follows its name in a
+ * warning. Each text tells an operator what to check, and a developer what removes the warning.
+ */
+public enum Cause {
+  // In doubt.
+
+  /** The step gave up after a request without a definite answer. */
+  FAILED(Text.doubt("failed without a definite response", Text.DECLARE)),
+
+  /** The same, for an at-most-once step. */
+  UNKNOWN(Text.doubt("is at-most-once, and its outcome is unknown", Text.VERIFY)),
+
+  /** An at-most-once attempt threw an exception that proves nothing. */
+  UNVERIFIED(Text.doubt("is at-most-once, and threw without a definite response", Text.VERIFY)),
+
+  /** Like {@link #FAILED}, but the step was not allowed to find out by retrying. */
+  STOPPED(
+      Text.doubt(
+          "failed to get a definite response before a cancellation or continueAsNew stopped it",
+          Text.DECLARE)),
+
+  /** A cancellation met an attempt that should have finished, but its node was lost. */
+  CUT_OFF(Text.doubt("was cancelled before its outcome was recorded", Text.COMPENSATE)),
+
+  /** A cancellation interrupted an attempt, as the code allows. */
+  INTERRUPTED(
+      Text.doubt(
+          "was interrupted by a cancellation",
+          "Set finishOnCancel, and register its compensation in a saga inside the branch")),
+
+  OPEN_CHILD(
+      "was still open when its saga compensated or its race ended, so its steps may take effect afterwards;"
+          + " check their outcome. Let the child end within 30 minutes of its cancellation"),
+
+  /** A child has ended with a doubt that it has neither reported nor passed on. */
+  CHILD_IN_DOUBT(
+      "has an unknown outcome, and may take effect after the saga's compensations;"
+          + " find it in the child's history, and check with its service. In a new run, the child names the step itself"),
+
+  // Stranded, or about to be.
+
+  /** The step succeeded while a cancellation was pending. The code may yet use its result. */
+  LATE(
+      Text.stranded(
+          "succeeded after a cancellation",
+          "Put it in a saga, and give it and each earlier step or child a compensation of its own, even an empty one")),
+
+  /** A child completed, but its parent was stopped before it received the result. */
+  UNRECEIVED(
+      Text.stranded(
+          "completed, but the code never received its result",
+          "Start it in a saga, after registering a compensation for it and for each earlier step or child, even an empty one")),
+
+  LOST_RACE(
+      Text.stranded(
+          "succeeded after its branch had lost a race",
+          "Put a saga inside the branch, and register a compensation directly before it")),
+
+  /** The step succeeded after another branch of its {@code all} had failed. */
+  SIBLING(
+      Text.stranded(
+          "succeeded after another branch of its all had failed",
+          "Let that failure end a saga that has a compensation for each step")),
+
+  OVERTAKEN(
+      Text.stranded(
+          "succeeded after a handler had called continueAsNew, so the next run's input does not reflect it",
+          "Let the handler set a flag, and continue as new in the entry method")),
+
+  /** Its saga has succeeded in a branch, whose result may yet be discarded. */
+  KEPT(""),
+
+  KEPT_BY_LOSER(
+      Text.stranded(
+          "was kept by a saga that ended before its branch lost a race",
+          "Move the code that follows the saga into it")),
+
+  KEPT_BY_SIBLING(
+      Text.stranded(
+          "was kept by a saga that ended before its all failed or was cancelled",
+          "Put one saga around the all instead")),
+
+  KEPT_BY_SHIELD(
+      Text.stranded(
+          "was kept by a saga that ended with shielded code after its branch was cancelled",
+          "New runs compensate such a saga")),
+
+  /** A child has passed it on, with the text of its warning. */
+  PASSED("");
+
+  private final String text;
+
+  Cause(String text) {
+    this.text = text;
+  }
+
+  String text() {
+    return text;
+  }
+
+  boolean isDoubt() {
+    return compareTo(CHILD_IN_DOUBT) <= 0;
+  }
+
+  private static final class Text {
+    static final String COMPENSATE =
+        "If its service rejects late requests, declare rejectsLateRequests, and register"
+            + " a compensation before it and before each earlier step or child of its saga, even an empty one";
+
+    static final String DECLARE =
+        "Raise its timeout if that expired, and list definite failures in notOn or notExecutedOn. "
+            + COMPENSATE;
+
+    static final String VERIFY =
+        "List definite failures in notOn or notExecutedOn, and add a verifier if it has none;"
+            + " stored runs of editions 1 and 2 call that only after a lost reply. "
+            + COMPENSATE;
+
+    static String doubt(String problem, String remedy) {
+      return problem
+          + ", so it may have taken effect or still do so, even after a compensation;"
+          + " check the outcome with its service. "
+          + orReadOnly(remedy);
+    }
+
+    static String stranded(String problem, String remedy) {
+      return problem
+          + ", and no compensation has undone it; check whether it must be undone. "
+          + orReadOnly(remedy);
+    }
+
+    private static String orReadOnly(String remedy) {
+      return remedy + ". Declare steps that change nothing as readOnly";
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package io.raftoral.workflow.internal.engine.replica;
+
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.internal.base.RecordedRule;
+import io.raftoral.workflow.internal.engine.runtime.ShortLock;
+import io.raftoral.workflow.internal.engine.state.model.BranchPath;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps handlers from changing state that the next run's input can no longer reflect.
+ *
+ * <p>{@code continueAsNew} fixes that input, but {@code finally} blocks and compensations still
+ * run. The call therefore cancels the open handlers and <i>closes</i> the gate: messages stay in
+ * the inbox, which the next run inherits. Two exceptions keep the run from hanging:
+ *
+ * <ul>
+ *   <li>Handlers start while cleanup waits for a condition, which one of them may have to fulfil.
+ *   <li>The gate reopens if the code returns or waits without a shield. The engine cannot see
+ *       whether an exception has replaced the continuation, and cleanup is expected to be shielded.
+ * </ul>
+ *
+ * <p>A handler that finishes after the input was fixed is reported. Replay arrives at the same
+ * state, which only the holder of the turn changes. Any thread may read it.
+ */
+public final class HandlerGate {
+  /** Cleanup that sleeps this often is polling for a condition. */
+  private static final int POLLING_SLEEPS = 100;
+
+  private final Incarnation incarnation;
+
+  /** The branch that a continuation unwinds, or is about to; null if the gate is open. */
+  private volatile @Nullable Branch unwinding;
+
+  private final AtomicInteger cleanupConditions = new AtomicInteger();
+  private final AtomicLong finishedHandlers = new AtomicLong();
+  private volatile String lastHandler = "";
+
+  /** An update that was handled while the main code compensated, if that has not waited since. */
+  private volatile @Nullable String handledWhileCompensating;
+
+  /** The oldest message that the owner has found behind the closed gate, or null. */
+  private volatile @Nullable String heldMessage;
+
+  /** Whether a saga of the main code has begun to compensate for the run's cancellation. */
+  private volatile boolean compensatesCancel;
+
+  HandlerGate(Incarnation incarnation) {
+    this.incarnation = incarnation;
+  }
+
+  /** The messages for which a branch starts handlers now. */
+  public Set<String> acceptedBy(Branch branch) {
+    return isClosedFor(branch) ? Set.of() : branch.scope().handledNames();
+  }
+
+  public boolean isClosedFor(Branch branch) {
+    return unwinding != null && !isCleanupWaiting() && branch.path().equals(BranchPath.MAIN);
+  }
+
+  public void setHeldMessage(@Nullable String name) {
+    heldMessage = name;
+  }
+
+  /** Explains why a wait for a child may never end; empty unless a message is held back. */
+  String describeHeldMessage() {
+    String name = heldMessage;
+    return name == null || unwinding == null || isCleanupWaiting()
+        ? ""
+        : "continueAsNew was called, so message "
+            + name
+            + " is left to the next run, which starts only when this child has ended. If the child needs that message, signal or cancel it directly."
+            + " Let the handler set a flag, and continue as new in the entry method";
+  }
+
+  /** Whether shielded code waits for something that a handler may have to do. */
+  public boolean isCleanupWaiting() {
+    return cleanupConditions.get() > 0;
+  }
+
+  /**
+   * Whether a branch has to wait before it keeps a saga's steps, because a handler's continuation
+   * will interrupt it once that handler has cleaned up.
+   */
+  public boolean delaysSagaOf(Branch branch) {
+    Branch unwound = unwinding;
+    return unwound != null
+        && unwound.scope().isHandler()
+        && !isCleanupWaiting()
+        && !branch.scope().belongsToHandler()
+        && !branch.cancellation().isShielded()
+        && !branch.cancellation().hasObservedCancel();
+  }
+
+  /** Whether a handler has fixed the next run's input, and the main code has yet to learn of it. */
+  public boolean isPreempting() {
+    Branch unwound = unwinding;
+    return unwound != null
+        && (unwound.scope().isHandler() || unwound.handlerFailures().hasPendingContinuation());
+  }
+
+  /** Called when code fixes the next run's input. Returns how many handlers that reflects. */
+  public long onContinue(Branch caller) {
+    BranchScope scope = caller.scope();
+    if (scope.runningHandler != null) {
+      onHandlerFinished(scope.runningHandler);
+    }
+    BranchTurn main = main().turn();
+    if (main != null
+        && closes()
+        && !scope.answersUpdate
+        && (unwinding == null || !scope.isHandler())) {
+      main.cancelHandlersExcept(caller);
+      setUnwinding(caller);
+    }
+    return finishedHandlers.get();
+  }
+
+  /** Called when a handler's code has made all its changes. */
+  public void onHandlerFinished(String name) {
+    lastHandler = name;
+    finishedHandlers.incrementAndGet();
+  }
+
+  void onCompensating(Branch branch) {
+    if (incarnation.wasCutShort() && !branch.scope().belongsToHandler()) {
+      compensatesCancel = true;
+    }
+  }
+
+  /** Called when an update has succeeded, which its caller learns. */
+  public void onUpdateAccepted(String name) {
+    if (!isCleanupWaiting() && (compensatesCancel || main().sagas().hasOwnCompensation())) {
+      handledWhileCompensating = name;
+    }
+  }
+
+  /**
+   * Called at the end of a handler's branch, which may have passed a continuation to the main one.
+   */
+  public void onHandlerEnded(Branch handler) {
+    if (!closes()) {
+      return;
+    }
+    if (main().handlerFailures().hasPendingContinuation()) {
+      setUnwinding(main());
+    } else if (handler.equals(unwinding)) {
+      setUnwinding(null);
+    }
+  }
+
+  /** Called before a wait. If it returns true, {@link #endCleanupWait} must follow. */
+  public boolean beginWait(Branch branch, Operation.Purpose purpose) {
+    BranchTurn turn = branch.turn();
+    if (turn == null || purpose == Operation.Purpose.RETRY || purpose == Operation.Purpose.CHILD) {
+      return false;
+    }
+    BranchCancellation cancellation = branch.cancellation();
+    if (!cancellation.isShielded()) {
+      if (!branch.scope().belongsToHandler() && !compensatesCancel) {
+        handledWhileCompensating = null;
+      }
+      if (!cancellation.isOwnCancelPending()) {
+        onNormalCode(branch);
+      }
+      return false;
+    }
+    boolean polls =
+        purpose == Operation.Purpose.TIMER
+            && (unwinding != null || cancellation.wasCancelled())
+            && turn.countCleanupSleep() >= POLLING_SLEEPS;
+    if (purpose != Operation.Purpose.CONDITION && !polls) {
+      return false;
+    }
+    cleanupConditions.incrementAndGet();
+    onCleanupWaitsChanged();
+    return true;
+  }
+
+  public void endCleanupWait() {
+    cleanupConditions.decrementAndGet();
+    onCleanupWaitsChanged();
+  }
+
+  /** Reopens the gate if a continuation should have unwound the code that this branch executes. */
+  public void onNormalCode(Branch branch) {
+    Branch unwound = unwinding;
+    if (unwound != null
+        && (unwound.scope().isHandler()
+            ? branch.scope().isWithin(unwound.scope())
+            : !branch.scope().belongsToHandler())
+        && !unwound.handlerFailures().hasPendingContinuation()) {
+      setUnwinding(null);
+    }
+  }
+
+  /**
+   * Reports the handlers that have finished too late for the input with which the run continues.
+   */
+  public void warnIfOutdated(ContinueAsNew continuation) {
+    if (finishedHandlers.get() > continuation.reflectedHandlers()) {
+      incarnation.warn(
+          RunWarning.LATE_MESSAGE,
+          "message "
+              + lastHandler
+              + " was handled after continueAsNew was called, so the next run's input does not reflect it;"
+              + " clean up first, await Workflow.handlersFinished(), and then continue as new in the entry method");
+    }
+  }
+
+  /**
+   * Reports an update that came too late for a saga whose failure or cancellation has ended the
+   * run.
+   */
+  public void warnIfCompensated() {
+    String name = handledWhileCompensating;
+    if (name != null) {
+      incarnation.warn(
+          RunWarning.LATE_MESSAGE,
+          "update "
+              + name
+              + " was handled while a saga was compensating, and the run then ended; check what its caller was told."
+              + " Set a field in a finally block inside the saga, and check it in the update's validator");
+    }
+  }
+
+  private void setUnwinding(@Nullable Branch branch) {
+    unwinding = branch;
+    wakeMain();
+  }
+
+  private void onCleanupWaitsChanged() {
+    if (unwinding != null) {
+      wakeMain();
+    }
+  }
+
+  /** Has the main branch check again which messages it accepts. */
+  private void wakeMain() {
+    if (incarnation.isAlive()) {
+      main().requireTurn().interruptWait();
+      main().pollAgain();
+    }
+  }
+
+  private boolean closes() {
+    return incarnation.host().info().has(RecordedRule.MESSAGES_FOLLOW_CONTINUATION);
+  }
+
+  private Branch main() {
+    try (ShortLock _ = incarnation.host().hold()) {
+      return Objects.requireNonNull(incarnation.branch(BranchPath.MAIN));
+    }
+  }
+}

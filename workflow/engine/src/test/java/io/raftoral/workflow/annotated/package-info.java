@@ -1,5 +1,0 @@
-/** Tests of annotated workflow classes. */
-@NullMarked
-package io.raftoral.workflow.annotated;
-
-import org.jspecify.annotations.NullMarked;

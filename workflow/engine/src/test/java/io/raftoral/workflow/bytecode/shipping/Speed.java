@@ -1,6 +1,0 @@
-package io.raftoral.workflow.bytecode.shipping;
-
-/** An enum whose class file {@code CodeFingerprintTest} replaces to simulate another build. */
-public enum Speed {
-  STANDARD
-}

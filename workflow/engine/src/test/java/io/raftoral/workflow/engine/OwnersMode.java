@@ -1,7 +1,0 @@
-package io.raftoral.workflow.engine;
-
-/** The two {@link io.raftoral.workflow.Owners} policies, as an enum for parameterized tests. */
-enum OwnersMode {
-  LEADER,
-  EVERY_NODE
-}

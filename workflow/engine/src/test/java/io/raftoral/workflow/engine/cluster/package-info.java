@@ -1,4 +1,0 @@
-@NullMarked
-package io.raftoral.workflow.engine.cluster;
-
-import org.jspecify.annotations.NullMarked;

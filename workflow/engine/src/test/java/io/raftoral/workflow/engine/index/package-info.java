@@ -1,5 +1,0 @@
-/** Tests of the run index, with a plain list as the reference model. */
-@NullMarked
-package io.raftoral.workflow.engine.index;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Tests of the engine without Raft. Several engines share a log whose entries the test commits,
- * delivers, delays or drops. Threads run one at a time on a virtual clock. Start at {@link
- * io.raftoral.workflow.engine.TestCluster}.
- */
-@NullMarked
-package io.raftoral.workflow.engine;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.raftoral.workflow.engine.replica;
-
-import org.jspecify.annotations.NullMarked;

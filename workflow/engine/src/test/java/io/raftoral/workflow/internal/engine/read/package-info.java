@@ -1,0 +1,5 @@
+/** Tests of reads and waits. */
+@NullMarked
+package io.raftoral.workflow.internal.engine.read;
+
+import org.jspecify.annotations.NullMarked;
