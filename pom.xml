@@ -40,8 +40,14 @@
     <module>transport</module>
     <module>storage</module>
     <module>server</module>
+    <module>workflow/api</module>
     <module>workflow/client</module>
+    <module>workflow/weaver</module>
+    <module>workflow/lint</module>
+    <module>workflow/annotated</module>
     <module>workflow/engine</module>
+    <module>workflow/artifacts/client</module>
+    <module>workflow/artifacts/workflow</module>
     <module>workflow/console</module>
     <module>simulation/library</module>
     <module>integrations/transactions</module>
@@ -429,6 +435,13 @@
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-api</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-internal-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-weaver</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-lint</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-lint</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-annotated</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId><version>${project.version}</version></dependency>
@@ -682,6 +695,7 @@
             <include>io/raftoral/server/*.java</include>
             <include>io/raftoral/workflow/*.java</include>
             <include>io/raftoral/workflow/annotation/*.java</include>
+            <include>io/raftoral/workflow/lint/*.java</include>
             <include>io/raftoral/workflow/metrics/*.java</include>
             <include>io/raftoral/workflow/export/*.java</include>
             <include>io/raftoral/workflow/tracing/*.java</include>
@@ -696,11 +710,6 @@
             <include>io/raftoral/spring/ai/*.java</include>
             <include>io/raftoral/langchain4j/*.java</include>
           </sourceFileIncludes>
-          <sourceFileExcludes>
-            <exclude>io/raftoral/workflow/internal/spi/AnnotatedClasses.java</exclude>
-            <exclude>io/raftoral/workflow/*Provider.java</exclude>
-            <exclude>io/raftoral/workflow/internal/spi/NodeSettings.java</exclude>
-          </sourceFileExcludes>
           <!-- The API's sources refer to internal packages of the same module. -->
           <additionalOptions>
             <additionalOption>-sourcepath '${project.build.sourceDirectory}'</additionalOption>

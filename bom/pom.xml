@@ -38,6 +38,12 @@
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-api</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-internal-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-weaver</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-lint</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-annotated</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId><version>${project.version}</version></dependency>

@@ -19,6 +19,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-engine</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transactions</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

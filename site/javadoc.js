@@ -4,8 +4,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { ROOT, TARGET, VERSION, listFiles, read } from './repository.js';
 
-const pathspecs = [...read('pom.xml').matchAll(/<(include|exclude)>(io\/raftoral\/.*?)</g)].map(
-  ([, kind, pattern]) => `:(${kind === 'exclude' ? 'glob,exclude' : 'glob'})**/src/main/java*/${pattern}`,
+const pathspecs = [...read('pom.xml').matchAll(/<include>(io\/raftoral\/.*?)</g)].map(
+  ([, pattern]) => `:(glob)**/src/main/java*/${pattern}`,
 );
 const sources = listFiles(...pathspecs);
 const modules = new Set(sources.map(source => source.split('/src/')[0]));

@@ -92,7 +92,7 @@ test('the front page leads to the Javadoc, which has only the public API', async
   await page.getByRole('link', { name: 'the workflow package' }).click();
   await page.getByRole('heading', { name: 'Write a workflow' }).waitFor();
   await checkWidths('javadoc-package');
-  for (const internal of ['workflow/engine', 'workflow/NodeSettings.html', 'server/ServerInspection.html']) {
+  for (const internal of ['workflow/internal', 'workflow/weave', 'server/ServerInspection.html']) {
     assert(!existsSync(join(TARGET, 'html/api/io/raftoral', internal)), internal);
   }
 });

@@ -29,6 +29,7 @@
   </dependencyManagement>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-agents</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-weaver</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j</artifactId><version>${version.langchain4j}</version></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>

@@ -31,6 +31,7 @@
   </dependencyManagement>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-agents</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-weaver</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot</artifactId></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-client-chat</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><scope>test</scope></dependency>

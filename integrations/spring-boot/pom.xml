@@ -28,8 +28,9 @@
   </dependencyManagement>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-annotated</artifactId><scope>provided</scope></dependency>
     <!-- Only for metrics. Client-only applications do not need it. -->
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-engine</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><optional>true</optional></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-s3</artifactId><optional>true</optional></dependency>
     <!-- For applications with a database. -->

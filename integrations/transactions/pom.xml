@@ -19,6 +19,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-internal-client</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><optional>true</optional></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><scope>test</scope></dependency>

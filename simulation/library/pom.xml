@@ -19,6 +19,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-engine</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <!-- Only for SimulatedCluster, whose users already have JUnit. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>compile</scope><optional>true</optional></dependency>

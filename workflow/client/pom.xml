@@ -9,38 +9,22 @@
     <version>0.11.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>raftoral-client</artifactId>
+  <artifactId>raftoral-internal-client</artifactId>
   <name>Raftoral :: client</name>
-  <description>The workflow API, annotation support, the determinism lint and the cluster client.</description>
+  <description>The client protocol, payloads, workers and access control.</description>
   <properties>
-    <module.name>io.raftoral.client</module.name>
+    <module.name>io.raftoral.internal.client</module.name>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
   </properties>
   <dependencies>
     <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-api</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-observation</artifactId><optional>true</optional></dependency>
     <!-- For protobuf messages as values. -->
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><version>${version.protobuf}</version><optional>true</optional></dependency>
-    <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.47.0</version><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
   </dependencies>
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <archive>
-            <manifestEntries>
-              <Premain-Class>io.raftoral.workflow.internal.weave.WeavingAgent</Premain-Class>
-              <Can-Retransform-Classes>true</Can-Retransform-Classes>
-            </manifestEntries>
-          </archive>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -19,6 +19,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-internal-client</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><scope>test</scope></dependency>

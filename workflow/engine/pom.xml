@@ -9,18 +9,20 @@
     <version>0.11.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>raftoral-workflow</artifactId>
-  <name>Raftoral :: workflow</name>
+  <artifactId>raftoral-engine</artifactId>
+  <name>Raftoral :: engine</name>
   <description>The workflow engine: the replicated state machine, workflow execution and the embeddable node.</description>
   <properties>
-    <module.name>io.raftoral.workflow</module.name>
+    <module.name>io.raftoral.engine</module.name>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
     <!-- Most tests wait for disks or other nodes. -->
     <tests.at-once>3</tests.at-once>
     <reach.classes>io/raftoral/workflow/internal/engine/**</reach.classes>
     <reach.minimum>0.65</reach.minimum>
   </properties>
   <dependencies>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-annotated</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
@@ -33,5 +35,19 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.jetbrains.lincheck</groupId><artifactId>lincheck</artifactId><scope>test</scope></dependency>
   </dependencies>
-
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <!-- javac mistakes a package named "internal" for the JDK's, and warns of each reference to a test's workflow method. -->
+            <configuration><compilerArgs combine.children="append"><arg>-Xlint:-serial</arg></compilerArgs></configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -25,7 +25,9 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
         <configuration>
-          <proc>full</proc> <!-- runs the determinism lint -->
+          <annotationProcessorPaths> <!-- the determinism lint -->
+            <path><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><version>${version.raftoral}</version></path>
+          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>

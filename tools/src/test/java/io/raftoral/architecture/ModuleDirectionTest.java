@@ -169,7 +169,10 @@ class ModuleDirectionTest {
         .check(production);
   }
 
-  /** The two ignored dependencies are part of the released API, so they cannot be removed. */
+  /**
+   * The first two ignored dependencies are part of the released API, so they cannot be removed. The
+   * API calls its service providers, whose methods take and return its types.
+   */
   @Test
   void packagesHaveNoDependencyCycles() {
     slices()
@@ -178,6 +181,9 @@ class ModuleDirectionTest {
         .beFreeOfCycles()
         .ignoreDependency(resideInAPackage("io.raftoral.raft.trace"), type(RoleName.class))
         .ignoreDependency(type(LintPolicy.class), type(ConfigurationException.class))
+        .ignoreDependency(
+            resideInAPackage("io.raftoral.workflow"),
+            resideInAPackage("io.raftoral.workflow.internal.spi"))
         .check(production);
   }
 

@@ -90,13 +90,14 @@ class PackageLayeringTest {
         .resideOutsideOfPackages(
             "io.raftoral.workflow.internal.engine..",
             "io.raftoral.workflow.internal.node..",
-            "io.raftoral.workflow.metrics..")
+            "io.raftoral.workflow.node.kubernetes",
+            "io.raftoral.workflow.internal.metrics..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
             "io.raftoral.workflow.internal.engine..",
             "io.raftoral.workflow.internal.node..",
-            "io.raftoral.workflow.metrics..",
+            "io.raftoral.workflow.internal.metrics..",
             "io.raftoral.storage..")
         .check(workflow);
   }
@@ -123,7 +124,7 @@ class PackageLayeringTest {
         .resideInAnyPackage("io.raftoral.workflow.internal.engine..", "io.raftoral.workflow.internal.analysis..")
         .should()
         .dependOnClassesThat()
-        .resideInAPackage("io.raftoral.workflow.lint..")
+        .resideInAnyPackage("io.raftoral.workflow.lint", "io.raftoral.workflow.internal.lint..")
         .check(workflow);
   }
 }

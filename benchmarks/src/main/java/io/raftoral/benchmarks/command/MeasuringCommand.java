@@ -59,9 +59,7 @@ abstract class MeasuringCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * The entry point for {@code benchmarks/versus}: other benchmarks may not load on an old release.
-   */
+  /** The entry point for {@code benchmarks/versus}. */
   final void main(String[] args) {
     System.exit(new CommandLine(this).execute(args));
   }

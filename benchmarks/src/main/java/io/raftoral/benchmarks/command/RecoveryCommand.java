@@ -6,7 +6,7 @@ import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 import io.raftoral.benchmarks.cluster.BulkStarter;
 import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
-import io.raftoral.workflow.internal.node.Measurements;
+import io.raftoral.workflow.internal.metrics.Measurements;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -12,7 +12,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
-import io.raftoral.workflow.internal.node.Measurements;
+import io.raftoral.workflow.internal.metrics.Measurements;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.internal.client.RunTargets;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -83,7 +83,7 @@ final class RestartCommand implements Callable<Integer> {
       if (givenPosition == null) {
         run.pin(cluster, id);
         RestartPlan plan = run.restartPlan(cluster, id);
-        if (plan.positionRequired() && ClientProvider.isRepeatedRestart(cluster, id, requestId)) {
+        if (plan.positionRequired() && RestartPoint.isRepeatedRestart(cluster, id, requestId)) {
           screen.line(
               client.json()
                   ? Json.text(

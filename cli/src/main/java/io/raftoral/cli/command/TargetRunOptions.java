@@ -2,7 +2,7 @@ package io.raftoral.cli.command;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -55,6 +55,6 @@ final class TargetRunOptions {
 
   /** Says which step the suggested restart may apply twice; empty if none. */
   String restartKeyWarning(RaftoralClient client, String id) {
-    return ClientProvider.restartKeyWarning(client, id, number == null ? 0 : number);
+    return RestartPoint.keyWarning(client, id, number == null ? 0 : number);
   }
 }

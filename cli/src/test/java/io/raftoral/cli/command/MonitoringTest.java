@@ -15,7 +15,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.internal.node.Measurements;
+import io.raftoral.workflow.internal.metrics.Measurements;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.io.IOException;
 import java.net.SocketException;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.internal.node.MetricsSource;
+import io.raftoral.workflow.internal.metrics.MetricsSource;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -12,7 +12,7 @@ import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.internal.base.Texts;
 import io.raftoral.workflow.internal.client.ProtocolRecovery;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.support.HistoryFacts;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -347,7 +347,7 @@ public final class RestoreReconciler {
     }
     if (!keys.isEmpty() && !runsOpenInBackup.contains(newest)) {
       try {
-        var ignored = ClientProvider.retryPoint(client, client.describe(id, newest), "");
+        var ignored = RestartPoint.forRetry(client, client.describe(id, newest), "", _ -> {});
       } catch (RefusedException refused) {
         if (refused.code() != RefusedException.Code.BAD_REQUEST) {
           throw refused;

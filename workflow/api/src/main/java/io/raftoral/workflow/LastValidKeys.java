@@ -1,6 +1,6 @@
 package io.raftoral.workflow;
 
-import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.internal.spi.Providers;
 import java.util.Arrays;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
@@ -17,7 +17,7 @@ import org.slf4j.Logger;
  * is called for every value.
  */
 final class LastValidKeys implements Supplier<EncryptionKeys> {
-  private static final Logger LOG = QueuedLog.of(LastValidKeys.class);
+  private static final Logger LOG = Providers.clients().logger(LastValidKeys.class);
 
   private final String sourceName;
   private final Callable<? extends @Nullable EncryptionKeys> source;

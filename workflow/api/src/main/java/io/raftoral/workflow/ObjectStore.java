@@ -1,6 +1,6 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.internal.payload.DirectoryObjectStore;
+import io.raftoral.workflow.internal.spi.Providers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,6 +58,6 @@ public interface ObjectStore {
    * exist, so use a subdirectory of the mount point.
    */
   static ObjectStore directory(Path directory) {
-    return new DirectoryObjectStore(directory.toAbsolutePath());
+    return Providers.clients().directoryStore(directory.toAbsolutePath());
   }
 }

@@ -1,6 +1,5 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.spi.Providers;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +90,7 @@ public interface RaftoralClient
 
   @Override
   default RestartPlan restartPlan(String id, long run) {
-    return RestartPoint.plan(this, id, run);
+    return Providers.clients().restartPlan(this, id, run);
   }
 
   /** Returns the API for managing schedules, which start runs on a recurring basis. */

@@ -1,6 +1,6 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +44,7 @@ public final class RefusedException extends RaftoralException {
   private final Code code;
 
   /** Transient, so that it is no part of a stored value. */
-  transient ClientProvider.@Nullable RefusalDetail detail;
+  private transient @Nullable RefusalDetail detail;
 
   /**
    * Creates an exception with a reason code and a message that states what was refused and what to
@@ -63,5 +63,42 @@ public final class RefusedException extends RaftoralException {
   /** Returns whether the same request may succeed if it is retried later. */
   public boolean retryable() {
     return code == Code.NO_LEADER || code == Code.OVERLOADED || code == Code.UNAVAILABLE;
+  }
+
+  /** Refines {@link Code}, which cannot grow without breaking users' switches. */
+  @ApiStatus.Internal
+  public enum RefusalDetail {
+    NONE,
+    /** The caller lacks a certificate, a role or the right to take a task. */
+    DENIED,
+    /** The node cannot read the request, usually because it runs an older release. */
+    UNSUPPORTED;
+
+    /** Returns the detail of a failed request. */
+    public static RefusalDetail of(RaftoralException failure) {
+      if (!(failure instanceof RefusedException refused)) {
+        return NONE;
+      }
+      return refused.detail != null ? refused.detail : infer(String.valueOf(refused.getMessage()));
+    }
+
+    /**
+     * The only place that recognizes a refusal by its message. An exception that an interceptor has
+     * copied lacks the detail, and a denial must not count as a permanent failure.
+     */
+    public static RefusalDetail infer(String message) {
+      if (message.matches("[\\w.-]+ is not authorized: .*")) {
+        return DENIED;
+      }
+      return message.matches("(?s)[^:\"]+ cannot read the request: .*") ? UNSUPPORTED : NONE;
+    }
+
+    /** Adds this detail to a new exception, and returns the exception. */
+    public RaftoralException attachTo(RaftoralException failure) {
+      if (failure instanceof RefusedException refused) {
+        refused.detail = this;
+      }
+      return failure;
+    }
   }
 }

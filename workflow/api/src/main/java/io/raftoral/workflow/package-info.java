@@ -52,8 +52,8 @@
  * UPGRADING.md}, list what is refused or differs in a mixed cluster, and for runs that started on
  * an older release.
  */
-// This package depends only on lint (for settings) and base. The implementations that start nodes,
-// connect clients and weave classes are loaded as service providers.
+// This package loads the code that starts nodes, connects clients and weaves classes through
+// internal.spi.
 @NullMarked
 package io.raftoral.workflow;
 

@@ -21,7 +21,7 @@ import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.internal.access.Permission;
 import io.raftoral.workflow.internal.client.RunTargets;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -326,7 +326,7 @@ final class ActionRoutes {
             : new RestartPlan(requestedPosition, "", false, List.of());
     if (plan.positionRequired()
         && !call.dryRun()
-        && ClientProvider.isRepeatedRestart(client, id, call.idempotencyKey())) {
+        && RestartPoint.isRepeatedRestart(client, id, call.idempotencyKey())) {
       // The plan describes the run that the first request created.
       Shell repeat = command("workflow restart", call).option("request-id", call.idempotencyKey());
       return Json.ok(new RestartView(true, repeat.about(id), "", "", null));
@@ -337,7 +337,7 @@ final class ActionRoutes {
             : call.dryRun() ? plan.position() : plan.positionOrThrow();
     String keyWarning =
         requestedPosition == null || call.dryRun()
-            ? ClientProvider.restartKeyWarning(client, id, run)
+            ? RestartPoint.keyWarning(client, id, run)
             : "";
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
     String command = (later == LaterSignals.DROP ? shell.flag("drop-signals") : shell).about(id);

@@ -1,7 +1,7 @@
 package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.RaftoralNode;
-import io.raftoral.workflow.internal.node.MetricsSource;
+import io.raftoral.workflow.internal.metrics.MetricsSource;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.function.Supplier;

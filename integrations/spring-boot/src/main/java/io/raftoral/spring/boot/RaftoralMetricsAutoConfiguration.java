@@ -16,7 +16,7 @@ import org.springframework.context.annotation.Bean;
     after = RaftoralAutoConfiguration.class,
     afterName =
         "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
-@ConditionalOnClass({MeterRegistry.class, RaftoralMetrics.class})
+@ConditionalOnClass(MeterRegistry.class)
 @ConditionalOnBean({MeterRegistry.class, NodeLifecycle.class})
 public final class RaftoralMetricsAutoConfiguration {
 

@@ -503,7 +503,7 @@ class RaftoralAutoConfigurationTest {
                   .withClassLoader(
                       new FilteredClassLoader(
                           "io.raftoral.workflow.internal.node",
-                          "io.raftoral.workflow.metrics",
+                          "io.raftoral.workflow.internal.metrics",
                           "org.rocksdb"))
                   .withPropertyValues("raftoral.mode=client", "raftoral.peers.n1=" + address)
                   .run(

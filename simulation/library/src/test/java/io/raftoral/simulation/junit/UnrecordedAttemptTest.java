@@ -14,7 +14,7 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -82,7 +82,7 @@ class UnrecordedAttemptTest {
       cluster.advance(ofMinutes(10));
 
       assertThat(client.restartPlan("p", 0).warning()).isEmpty();
-      String beforehand = ClientProvider.restartKeyWarning(client, "p", 0);
+      String beforehand = RestartPoint.keyWarning(client, "p", 0);
       client.restart("p", client.restartPoint("p"));
       List<RunWarning> warnings = client.warnings("p", cluster.describe("p").summary().run());
       if (warns) {

@@ -6,8 +6,8 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.internal.launch.AgentMain;
 import io.raftoral.workflow.internal.weave.Twin;
-import io.raftoral.workflow.internal.weave.WeavingAgent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ class WeavingAgentTest {
   void theAgentChangesNoJournal() throws Exception {
     Manifest manifest = new Manifest();
     manifest.getMainAttributes().putValue("Manifest-Version", "1.0");
-    manifest.getMainAttributes().putValue("Premain-Class", WeavingAgent.class.getName());
+    manifest.getMainAttributes().putValue("Premain-Class", AgentMain.class.getName());
     manifest.getMainAttributes().putValue("Can-Retransform-Classes", "true");
     Path agent = directory.resolve("agent.jar");
     new JarOutputStream(Files.newOutputStream(agent), manifest).close();

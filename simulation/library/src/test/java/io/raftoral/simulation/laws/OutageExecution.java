@@ -24,7 +24,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -284,7 +284,7 @@ final class OutageExecution {
     RestartPlan plan = client.restartPlan(MAIN, run.run());
     boolean safe =
         plan.warning().isEmpty()
-            && ClientProvider.restartKeyWarning(client, MAIN, run.run()).isEmpty();
+            && RestartPoint.keyWarning(client, MAIN, run.run()).isEmpty();
     if (safe) {
       log("restart at " + plan.position());
       client.restart(MAIN, plan.position(), requestId());

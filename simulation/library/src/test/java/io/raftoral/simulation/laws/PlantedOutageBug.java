@@ -62,7 +62,7 @@ public enum PlantedOutageBug {
       Focus.RETRIED_RUN + " ^\\w+..PAY CHARGE[^]]*PT1H",
       returning(0, "engine.request.KeyInheritance", "keyOf", "recorded")),
   REFUNDED_STEP_INHERITS_ITS_KEY(
-      Focus.RETRIED_RUN + " SAGA", skipping("RestartPoint", "forRetry", "checkRetriedSteps")),
+      Focus.RETRIED_RUN + " SAGA", skipping("restart.RestartPoint", "forRetry", "checkRetriedSteps")),
   NEXT_ITERATION_INHERITS_THE_KEY(
       Focus.RETRIED_RUN + " ^\\w+..PAY_TWICE",
       new CallPatch(
@@ -144,7 +144,7 @@ public enum PlantedOutageBug {
         Stream.of(values()).flatMap(bug -> bug.patches.stream().map(bug::switched)).toList();
     ClassLoader loader = new PatchingLoader(all);
     for (CallPatch patch : all) {
-      Class.forName("io.raftoral.workflow." + patch.className(), true, loader);
+      Class.forName("io.raftoral.workflow.internal." + patch.className(), true, loader);
     }
     return loader;
   }

@@ -66,7 +66,7 @@ public enum PlantedUpgradeBug {
                     "appliesTo",
                     call.typeSymbol().insertParameterTypes(0, call.owner().asSymbol())));
     ClassLoader loader = new PatchingLoader(List.of(patch));
-    Class.forName("io.raftoral.workflow." + PATCHED_CLASS, true, loader);
+    Class.forName("io.raftoral.workflow.internal." + PATCHED_CLASS, true, loader);
     return loader;
   }
 

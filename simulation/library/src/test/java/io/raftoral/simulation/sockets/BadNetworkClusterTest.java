@@ -6,7 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.transport.testing.FaultProxy;
 import io.raftoral.transport.testing.Faults;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.internal.node.MetricsSource;
+import io.raftoral.workflow.internal.metrics.Measurements;
+import io.raftoral.workflow.internal.metrics.MetricsSource;
 import java.nio.file.Path;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Order;
@@ -160,7 +161,7 @@ class BadNetworkClusterTest {
   private static long readMetric(
       ProxiedCluster cluster,
       String name,
-      ToLongFunction<io.raftoral.workflow.internal.node.Measurements> value) {
+      ToLongFunction<io.raftoral.workflow.internal.metrics.Measurements> value) {
     return value.applyAsLong(((MetricsSource) cluster.node(name)).measurements());
   }
 }

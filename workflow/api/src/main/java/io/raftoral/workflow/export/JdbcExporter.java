@@ -156,7 +156,7 @@ public final class JdbcExporter implements HistoryExporter {
               + table
               + " does not exist: run io/raftoral/workflow/export/"
               + file
-              + " from raftoral-client, or use withCreateTable (raftoral.export.jdbc.create-table)");
+              + " from raftoral-api, or use withCreateTable (raftoral.export.jdbc.create-table)");
     }
     try (InputStream schema =
         Objects.requireNonNull(

@@ -71,7 +71,7 @@ class MisuseLintTest {
     try (URLClassLoader loader = Programs.loader(fixed)) {
       for (Program each : suppressed) {
         softly
-            .assertThatCode(() -> Programs.register(loader, each))
+            .assertThatCode(() -> Registrations.register(loader, each))
             .as(each.name())
             .doesNotThrowAnyException();
       }
@@ -104,11 +104,11 @@ class MisuseLintTest {
           .allSatisfy(
               program -> {
                 if (isRejected(program)) {
-                  assertThatThrownBy(() -> Programs.register(loader, program))
+                  assertThatThrownBy(() -> Registrations.register(loader, program))
                       .isInstanceOf(ConfigurationException.class)
                       .hasMessageContaining(phrase(program));
                 } else {
-                  Programs.register(loader, program);
+                  Registrations.register(loader, program);
                 }
               });
     }

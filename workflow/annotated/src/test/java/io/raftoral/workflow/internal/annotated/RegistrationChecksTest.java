@@ -262,7 +262,7 @@ class RegistrationChecksTest {
       if (program.body().contains("Earlier")) {
         var _ = WorkflowType.of(loader.loadClass(program.name() + "$Earlier"));
       }
-      Programs.register(loader, program);
+      Registrations.register(loader, program);
     } finally {
       System.setErr(original);
     }

@@ -1,4 +1,4 @@
-/** Utilities that the API and the engine share. Depends only on the JDK. */
+/** Utilities that the API shares with its implementations. Depends only on the JDK. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.internal.base;

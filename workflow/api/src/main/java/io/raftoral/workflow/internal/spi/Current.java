@@ -16,19 +16,19 @@ public final class Current {
 
   private Current() {}
 
-  static boolean isWorkflow() {
+  public static boolean isWorkflow() {
     return CONTEXT.isBound();
   }
 
-  static WorkflowContext workflow() {
+  public static WorkflowContext workflow() {
     return CONTEXT.get();
   }
 
-  static boolean isEffect() {
+  public static boolean isEffect() {
     return EFFECT.isBound();
   }
 
-  static EffectContext effect() {
+  public static EffectContext effect() {
     return EFFECT.get();
   }
 }

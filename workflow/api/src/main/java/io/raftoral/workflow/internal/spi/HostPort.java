@@ -1,6 +1,5 @@
 package io.raftoral.workflow.internal.spi;
 
-import io.raftoral.transport.NetworkAddress;
 import io.raftoral.workflow.ConfigurationException;
 
 /**
@@ -18,22 +17,17 @@ public record HostPort(String host, int port) {
    * @throws ConfigurationException if the address is malformed
    */
   public static HostPort parse(String what, String text) {
-    try {
-      NetworkAddress address = NetworkAddress.parse(what, text);
-      return new HostPort(address.host(), address.port());
-    } catch (IllegalArgumentException malformed) {
-      throw new ConfigurationException(String.valueOf(malformed.getMessage()));
-    }
+    return Providers.clients().parseAddress(what, text);
   }
 
   /** Returns whether this is a loopback address. Resolves host names, so it may block briefly. */
   public boolean isLoopback() {
-    return new NetworkAddress(host, port).isLoopback();
+    return Providers.clients().isLoopback(this);
   }
 
   /** Returns the address as {@code host:port}. */
   @Override
   public String toString() {
-    return new NetworkAddress(host, port).toString();
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }
 }

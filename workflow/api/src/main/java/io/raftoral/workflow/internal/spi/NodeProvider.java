@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.spi;
 
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.PayloadStore;
@@ -27,6 +28,9 @@ public interface NodeProvider {
 
   /** Starts a node with a console, which is closed together with the node. */
   RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console);
+
+  /** Returns the implementation of {@code RaftoralMetrics}. */
+  MeterBinder meters(RaftoralNode node);
 
   /**
    * Identifies the node whose data directory is restored from a backup.

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Loads and caches the implementations of the API's service provider interfaces. They are found
  * with {@link ServiceLoader}, so that the API does not depend on them at compile time.
  */
-final class Providers {
+public final class Providers {
   private static final Part<ClientProvider> CLIENTS =
       new Part<>(ClientProvider.class, "raftoral-client");
   private static final Part<AnnotatedClasses> ANNOTATED =
@@ -21,19 +21,19 @@ final class Providers {
 
   private Providers() {}
 
-  static ClientProvider clients() {
+  public static ClientProvider clients() {
     return CLIENTS.get();
   }
 
-  static AnnotatedClasses annotated() {
+  public static AnnotatedClasses annotated() {
     return ANNOTATED.get();
   }
 
-  static NodeProvider nodes() {
+  public static NodeProvider nodes() {
     return NODES.get();
   }
 
-  static ConsoleProvider consoles() {
+  public static ConsoleProvider consoles() {
     return CONSOLES.get();
   }
 

@@ -4,7 +4,7 @@ import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.internal.base.Futures;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Request;
 import java.time.Duration;
 import java.util.List;

@@ -45,7 +45,6 @@ import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.internal.base.Discreet;
 import io.raftoral.workflow.internal.payload.DecodingLoss;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.Payloads;
@@ -53,9 +52,11 @@ import io.raftoral.workflow.internal.payload.ResultViews;
 import io.raftoral.workflow.internal.payload.TypedValue;
 import io.raftoral.workflow.internal.payload.ValueRelay;
 import io.raftoral.workflow.internal.payload.ValueWarnings;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.spi.ClientProvider;
 import io.raftoral.workflow.internal.spi.HostPort;
 import io.raftoral.workflow.internal.spi.Names;
+import io.raftoral.workflow.internal.spi.Tracer;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.BackupFile;
 import io.raftoral.workflow.internal.wire.CompletionResponse;
@@ -140,7 +141,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         new AsyncCalls(
             interceptors, requester.needsCallerThread(), timeout, AsyncCalls.MAX_PENDING));
     if (codec != null) {
-      Discreet.tell(interceptors);
+      Tracer.makeDiscreet(interceptors);
     }
   }
 
@@ -595,7 +596,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
               false,
               number,
               callerIdentity,
-              ClientProvider.retryPoint(this, latest, step, onWarning)));
+              RestartPoint.forRetry(this, latest, step, onWarning)));
     }
   }
 

@@ -1,27 +1,38 @@
 package io.raftoral.workflow.internal.client;
 
+import io.micrometer.observation.ObservationRegistry;
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.NettyRequestChannel;
+import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.Security;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.ValueCodec;
+import io.raftoral.workflow.internal.payload.AesGcmCipher;
+import io.raftoral.workflow.internal.payload.DirectoryObjectStore;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.spi.ClientProvider;
 import io.raftoral.workflow.internal.spi.HostPort;
+import io.raftoral.workflow.internal.spi.Tracer;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
-/** Creates clients that connect over the network. */
+/** Creates clients, and connects the API to the other code of this module. */
 public final class RemoteClient implements ClientProvider {
   /** For the service loader. */
   public RemoteClient() {}
@@ -53,6 +64,46 @@ public final class RemoteClient implements ClientProvider {
   @Override
   public RaftoralClient withCodec(RaftoralClient client, Supplier<@Nullable ValueCodec> codec) {
     return ((ProtocolClient) client).withCodec(codec);
+  }
+
+  @Override
+  public RestartPlan restartPlan(RaftoralClient client, String id, long run) {
+    return RestartPoint.plan(client, id, run);
+  }
+
+  @Override
+  public ObjectStore directoryStore(Path directory) {
+    return new DirectoryObjectStore(directory);
+  }
+
+  @Override
+  public HostPort parseAddress(String what, String text) {
+    try {
+      NetworkAddress address = NetworkAddress.parse(what, text);
+      return new HostPort(address.host(), address.port());
+    } catch (IllegalArgumentException malformed) {
+      throw new ConfigurationException(String.valueOf(malformed.getMessage()));
+    }
+  }
+
+  @Override
+  public boolean isLoopback(HostPort address) {
+    return new NetworkAddress(address.host(), address.port()).isLoopback();
+  }
+
+  @Override
+  public Logger logger(Class<?> owner) {
+    return QueuedLog.of(owner);
+  }
+
+  @Override
+  public Tracer tracer(ObservationRegistry registry) {
+    return new MicrometerSpans(registry);
+  }
+
+  @Override
+  public ValueCipher aesGcm() {
+    return new AesGcmCipher();
   }
 
   /** Creates a bare requester, which a joining node uses to contact the cluster. */

@@ -5,7 +5,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.RunDescription;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
@@ -86,7 +86,7 @@ public final class RunTargets {
     StringJoiner warnings = new StringJoiner("; ");
     RunDescription run = client.describe(id);
     if (run.summary().status().ended()) {
-      var ignored = ClientProvider.retryPoint(client, run, step, warnings::add);
+      var ignored = RestartPoint.forRetry(client, run, step, warnings::add);
     }
     return warnings.toString();
   }

@@ -1,8 +1,8 @@
 package io.raftoral.workflow.internal.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.spi.HostPort;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.ArrayList;

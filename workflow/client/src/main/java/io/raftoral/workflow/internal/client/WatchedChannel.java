@@ -2,7 +2,7 @@ package io.raftoral.workflow.internal.client;
 
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.RequestFailedException;
-import io.raftoral.workflow.internal.base.Futures;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Request;
 import java.time.Duration;
 import java.util.Map;

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  * An object store that keeps each object as a file. A file is written under a hidden temporary name
  * and then renamed, so readers never see partial content.
  */
-record DirectoryObjectStore(Path directory) implements ObjectStore {
+public record DirectoryObjectStore(Path directory) implements ObjectStore {
   private static final Pattern SEGMENT = Pattern.compile("[A-Za-z0-9_=-][A-Za-z0-9._=-]*");
   private static final String PARTIAL_PREFIX = ".raftoral-partial-";
   private static final Duration PARTIAL_LIFETIME = Duration.ofDays(1);

@@ -2,10 +2,10 @@ package io.raftoral.workflow.internal.payload;
 
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.PayloadException.CodecFailure;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.ValueCodec.Encoded;
-import io.raftoral.workflow.internal.spi.ClientProvider.CodecFailure;
 import io.raftoral.workflow.internal.spi.NodeSettings;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * moves before every saga whose compensation that would drop, and then looks for reasons to doubt
  * the result.
  */
-final class RestartPoint {
+public final class RestartPoint {
   private static final int MAX_LOGGED_STEPS = 10;
 
   private final RestartJournal journal;
@@ -99,12 +99,28 @@ final class RestartPoint {
     return point;
   }
 
-  static String keyWarning(RaftoralClient client, String id, long run) {
+  public static String keyWarning(RaftoralClient client, String id, long run) {
     RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
     return suggest(client, id, run, description).warning(client, description);
   }
 
-  static RestartPlan plan(RaftoralClient client, String id, long run) {
+  /**
+   * Whether a restart with this request ID was executed. Asks for a position that no journal has,
+   * which only a duplicate gets past.
+   */
+  public static boolean isRepeatedRestart(RaftoralClient client, String id, String requestId) {
+    try {
+      client.restart(id, Long.MAX_VALUE, requestId);
+      return true;
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.BAD_REQUEST) {
+        throw refused;
+      }
+      return false;
+    }
+  }
+
+  public static RestartPlan plan(RaftoralClient client, String id, long run) {
     RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
     RestartPoint point = suggest(client, id, run, description);
     point.logAssumptions(id);
@@ -231,7 +247,7 @@ final class RestartPoint {
    * @param onWarning receives a risk that does not refuse the retry
    * @throws RefusedException if that would also repeat other steps, or one may have undone it
    */
-  static long forRetry(
+  public static long forRetry(
       RaftoralClient client, RunDescription run, String name, Consumer<String> onWarning) {
     String id = run.summary().workflowId();
     RestartPoint point =

@@ -25,7 +25,7 @@ public final class ApplicationFrames {
   /** Matches the classes of Raftoral, its simulator and the JDK. */
   private static final Pattern LIBRARY =
       Pattern.compile(
-          "io\\.raftoral\\.workflow\\.([A-Z]|(engine\\.[a-z]+|annotated|weave|base|payload|wire|client)\\.).*"
+          "io\\.raftoral\\.workflow\\.([A-Z]|internal\\.(engine\\.[a-z]+|annotated|weave|base|spi|support|payload|wire|client)\\.).*"
               + "|io\\.raftoral\\.simulation\\.junit\\.\\w+(?<!Test)(\\$.*)?|(java|jdk|sun)\\..*");
 
   private ApplicationFrames() {}

@@ -66,6 +66,7 @@ final class Thrown {
           "io.raftoral.workflow.internal.annotated.Invocation",
           "io.raftoral.workflow.internal.annotated.Registration",
           "io.raftoral.workflow.internal.base.",
+          "io.raftoral.workflow.internal.support.",
           "io.raftoral.workflow.internal.payload.",
           "io.raftoral.workflow.internal.engine.runtime.",
           "io.raftoral.workflow.internal.weave.");
@@ -137,7 +138,7 @@ final class Thrown {
       for (Class<?> type = thrown.getClass().getSuperclass();
           type != null && type != Throwable.class;
           type = type.getSuperclass()) {
-        supertypes.add(type.getName());
+        supertypes.add(storedName(type));
       }
     }
     RecordedException wrapped = wrappedException(thrown);
@@ -161,7 +162,7 @@ final class Thrown {
     String type =
         thrown instanceof RecordedException recorded
             ? recorded.type()
-            : thrown.getClass().getName();
+            : storedName(thrown.getClass());
     int maxMessage =
         isOutermost
             ? Result.Failure.MAX_MESSAGE
@@ -179,6 +180,11 @@ final class Thrown {
             isOutermost
                 ? fields(thrown)
                 : withSuppressed ? fitToBudget(fields(thrown)) : Collections.emptySortedMap()));
+  }
+
+  /** Journals name the library's own exceptions without the {@code internal} of their package. */
+  private static String storedName(Class<?> type) {
+    return type.getName().replace("io.raftoral.workflow.internal.", "io.raftoral.workflow.");
   }
 
   /** Returns the fields of a cause that fit in the remaining space. */

@@ -2,10 +2,10 @@ package io.raftoral.workflow.internal.engine;
 
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.message.Message;
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.internal.engine.read.Waits;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.support.Futures;
 
 /**
  * Finds out when a starting node has applied everything that was committed before it started. Its

@@ -3,7 +3,7 @@ package io.raftoral.workflow.internal.node;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.internal.access.AccessFile;
-import io.raftoral.workflow.internal.base.Futures;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.raftoral.workflow.internal.node;
 
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.client.Deadline;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Answer.Refusal;
 import io.raftoral.workflow.internal.wire.Request;

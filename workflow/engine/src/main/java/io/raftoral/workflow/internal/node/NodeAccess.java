@@ -2,12 +2,12 @@ package io.raftoral.workflow.internal.node;
 
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RefusedException.RefusalDetail;
 import io.raftoral.workflow.internal.access.AccessFile;
 import io.raftoral.workflow.internal.access.Caller;
 import io.raftoral.workflow.internal.access.Permission;
 import io.raftoral.workflow.internal.client.ClientCodec;
 import io.raftoral.workflow.internal.client.Deadline;
-import io.raftoral.workflow.internal.spi.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Answer.Refusal;
 import io.raftoral.workflow.internal.wire.Request;

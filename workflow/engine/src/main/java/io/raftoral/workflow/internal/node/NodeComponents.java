@@ -40,6 +40,7 @@ import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
 import io.raftoral.workflow.internal.engine.cluster.RetentionPolicy;
 import io.raftoral.workflow.internal.engine.owners.LeaseTimes;
 import io.raftoral.workflow.internal.engine.runtime.VirtualThreadRuntime;
+import io.raftoral.workflow.internal.metrics.Measurements;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.ValueRelay;
 import io.raftoral.workflow.internal.spi.NodeSettings;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.node;
 
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.raftoral.node.BackupSource;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.membership.ConfState;
@@ -20,6 +21,7 @@ import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.internal.engine.state.store.StateImage;
 import io.raftoral.workflow.internal.engine.state.store.StateImage.NewCluster;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.metrics.NodeMeters;
 import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import io.raftoral.workflow.internal.spi.NodeProvider;
 import io.raftoral.workflow.internal.spi.NodeSettings;
@@ -69,6 +71,11 @@ public final class NodeStarter implements NodeProvider {
   @Override
   public RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console) {
     return RunningNode.start(settings, NodeEnvironment.REAL, console);
+  }
+
+  @Override
+  public MeterBinder meters(RaftoralNode node) {
+    return new NodeMeters(node);
   }
 
   /**

@@ -1,8 +1,8 @@
 package io.raftoral.workflow.internal.node;
 
 import io.raftoral.raft.message.Message;
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.engine.read.QueryTask;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.internal.node;
 
 import io.raftoral.transport.RequestFailedException;
-import io.raftoral.workflow.internal.base.Futures;
+import io.raftoral.workflow.internal.support.Futures;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;

@@ -3,7 +3,7 @@ package io.raftoral.workflow.internal.node;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunReplica;
-import io.raftoral.workflow.internal.base.Futures;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Answer.Refusal;
 import io.raftoral.workflow.internal.wire.Request;

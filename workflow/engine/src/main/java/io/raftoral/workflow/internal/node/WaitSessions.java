@@ -1,9 +1,9 @@
 package io.raftoral.workflow.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.client.ClientCodec;
 import io.raftoral.workflow.internal.client.Deadline;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Answer.EndedWaits;
 import io.raftoral.workflow.internal.wire.Answer.Refusal;

@@ -86,7 +86,7 @@ class PackedApplicationTest {
           Files.copy(each, out);
         }
       }
-      for (String each : List.of("Workflow", "WorkflowContext", "Current")) {
+      for (String each : List.of("Workflow", "WorkflowContext", "internal/spi/Current")) {
         String name = "io/raftoral/workflow/" + each + ".class";
         try (InputStream in = Workflow.class.getClassLoader().getResourceAsStream(name)) {
           out.putNextEntry(new JarEntry(name));
@@ -137,6 +137,6 @@ class PackedApplicationTest {
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[clock] System.nanoTime() in Codes.of")
         .message()
-        .doesNotContain("Library", "Workflow.sleep", "Current");
+        .doesNotContain("Library", "Workflow.sleep", "internal/spi/Current");
   }
 }

@@ -11,7 +11,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.client.RunTargets;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -91,7 +91,7 @@ class ChildStepRetryTest {
     if (reaction != Reaction.REFUNDS || depth > 0) {
       // Earlier releases allowed this restart, so it only gets a warning.
       assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
-      assertThat(ClientProvider.restartKeyWarning(cluster.client, "c0", 0)).contains(CONTINUED);
+      assertThat(RestartPoint.keyWarning(cluster.client, "c0", 0)).contains(CONTINUED);
     }
   }
 

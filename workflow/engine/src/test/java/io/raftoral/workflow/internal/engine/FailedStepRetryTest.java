@@ -17,7 +17,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.base.OldRules;
 import io.raftoral.workflow.internal.engine.RacingCluster.Rules;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
-import io.raftoral.workflow.internal.spi.ClientProvider;
+import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -79,7 +79,7 @@ class FailedStepRetryTest {
     cluster.run(type(this::checkout));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
-    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
         .contains("charge", "retryStep");
     cluster.down.clear();
     cluster.client.restart("w", cluster.client.restartPoint("w"));
@@ -104,7 +104,7 @@ class FailedStepRetryTest {
     cluster.racing.finish();
 
     assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
-    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
         .contains("new operation key");
   }
 
@@ -126,7 +126,7 @@ class FailedStepRetryTest {
     cluster.racing.cancel();
     cluster.racing.finish();
 
-    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
         .contains("compensation-incomplete");
   }
 
@@ -158,7 +158,7 @@ class FailedStepRetryTest {
                       return call(context, "charge");
                     })));
     assertRefused("charge", "may have undone it");
-    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
         .doesNotContain("retryStep");
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).noneMatch(warning -> warning.contains("retryStep"));
@@ -291,7 +291,7 @@ class FailedStepRetryTest {
                     .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
                     .call()));
     assertRefused("charge", "every attempt was rejected");
-    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0)).isEmpty();
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).isEmpty();
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).isEmpty();
   }

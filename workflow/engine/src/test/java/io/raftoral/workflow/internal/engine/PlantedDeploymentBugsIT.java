@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * not cover these bugs, because its random programs do not change their types.
  */
 class PlantedDeploymentBugsIT {
-  private static final String PACKAGE = "io.raftoral.workflow.";
+  private static final String PACKAGE = "io.raftoral.workflow.internal.";
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({

@@ -9,6 +9,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.metrics.MetricsSource;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

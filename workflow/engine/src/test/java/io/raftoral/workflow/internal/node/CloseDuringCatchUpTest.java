@@ -16,6 +16,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.metrics.MetricsSource;
 import io.raftoral.workflow.internal.spi.NodeSettings;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftoral.transport.tls.CertificateIdentity;
+import io.raftoral.workflow.RefusedException.RefusalDetail;
 import io.raftoral.workflow.internal.access.AccessFile;
 import io.raftoral.workflow.internal.client.ClientCodec;
 import io.raftoral.workflow.internal.client.Deadline;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.ValueReference;
-import io.raftoral.workflow.internal.spi.ClientProvider.RefusalDetail;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Answer.Refusal;
 import io.raftoral.workflow.internal.wire.CompletionToken;

@@ -17,6 +17,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.metrics.MetricsSource;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

@@ -27,6 +27,7 @@ import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.engine.replica.RunMemory;
+import io.raftoral.workflow.internal.metrics.MetricsSource;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import java.nio.file.Path;
 import java.time.Duration;

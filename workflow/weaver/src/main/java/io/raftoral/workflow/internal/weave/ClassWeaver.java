@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *       field implements {@link Woven}.
  * </ul>
  */
-final class ClassWeaver {
+public final class ClassWeaver {
   private static final ClassDesc BOOTSTRAPS = ClassDesc.of(Bootstraps.class.getName());
   private static final ClassDesc EFFECT_METHOD = ClassDesc.of(EffectMethod.class.getName());
   private static final ClassDesc WOVEN = ClassDesc.of(Woven.class.getName());
@@ -90,7 +90,7 @@ final class ClassWeaver {
   }
 
   /** A weaver that looks other classes up in {@code index}. */
-  ClassWeaver(ClassIndex index) {
+  public ClassWeaver(ClassIndex index) {
     this(index, Set.of());
   }
 
@@ -123,7 +123,7 @@ final class ClassWeaver {
   }
 
   /** Returns the woven class file, or null if there is nothing to weave in it. */
-  byte @Nullable [] weave(ClassModel original) {
+  public byte @Nullable [] weave(ClassModel original) {
     byte[] withServices = new ServiceCalls(index, original, this).rewrite(classFile());
     // A class that only calls services does not become a WovenClass: its LLM tools are not workflow
     // code.

@@ -172,17 +172,17 @@ public final class LoadTimeWeaver {
 
   /** Returns how to install the agent in this process. */
   static String advice() {
-    CodeSource source = LoadTimeWeaver.class.getProtectionDomain().getCodeSource();
+    String agent = "io.raftoral.workflow.internal.launch.AgentMain";
     try {
+      CodeSource source = Class.forName(agent).getProtectionDomain().getCodeSource();
       Path jar = Path.of(Objects.requireNonNull(source).getLocation().toURI());
       try (JarFile file = new JarFile(jar.toFile())) {
-        if (String.valueOf(file.getManifest().getMainAttributes().getValue("Premain-Class"))
-            .endsWith(".WeavingAgent")) {
+        if (agent.equals(file.getManifest().getMainAttributes().getValue("Premain-Class"))) {
           String option = "-javaagent:" + jar;
           return "Add the JVM option " + (option.contains(" ") ? '"' + option + '"' : option);
         }
       }
-    } catch (IOException | URISyntaxException | RuntimeException _) {
+    } catch (ClassNotFoundException | IOException | URISyntaxException | RuntimeException _) {
       // The classes are in a directory or a nested jar.
     }
     return "Start the main class with its libraries on the class path, and add the JVM option -javaagent:PATH/raftoral-client.jar";

@@ -7,23 +7,12 @@ import java.security.CodeSource;
 import java.security.ProtectionDomain;
 import org.jspecify.annotations.Nullable;
 
-/** The entry point of {@code -javaagent:raftoral-client.jar}. See {@link LoadTimeWeaver}. */
+/** Passes the classes that the JVM loads to {@link LoadTimeWeaver}. */
 public final class WeavingAgent implements ClassFileTransformer {
   private WeavingAgent() {}
 
-  /** Called by the JVM. The agent has no options. */
-  public static void premain(@Nullable String options, Instrumentation instrumentation) {
-    // The JVM has added this jar to the class path, where it hides the application's own copy.
-    if (ClassLoader.getSystemResource("io/raftoral/transport/TransportException.class") == null) {
-      // SLF4J is missing too, and an exception here would abort the JVM with a core dump.
-      System.getLogger(WeavingAgent.class.getName())
-          .log(
-              System.Logger.Level.ERROR,
-              "Raftoral's -javaagent needs the application's libraries on the class path or module path, not nested in an executable jar."
-                  + " Start the main class with -cp, or remove the option and weave at build time (docs/annotations.md).");
-      return;
-    }
-
+  /** Starts weaving. */
+  public static void install(Instrumentation instrumentation) {
     Debugger.onWeavingAgentInstalled();
     // Transformers that can retransform run last, so JaCoCo sees the original class files
     // regardless of the order of the options.
@@ -42,6 +31,7 @@ public final class WeavingAgent implements ClassFileTransformer {
         || name == null
         || name.startsWith("io/raftoral/workflow/internal/weave/")
         || name.startsWith("io/raftoral/workflow/internal/bytecode/")
+        || name.startsWith("io/raftoral/workflow/internal/support/")
         || name.startsWith("io/raftoral/workflow/internal/base/")) {
       return null;
     }

@@ -2,8 +2,8 @@ package io.raftoral.workflow.internal.engine.cluster;
 
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowInterceptor;
-import io.raftoral.workflow.internal.base.Discreet;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.spi.Tracer;
 import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Holder;
 import java.util.List;
@@ -320,7 +320,7 @@ public record EngineConfig(
   /** Returns a copy that stores values in the given envelopes. */
   public EngineConfig withEnvelopes(Envelopes changed) {
     if (changed.areSecret()) {
-      Discreet.tell(interceptors);
+      Tracer.makeDiscreet(interceptors);
     }
     return new EngineConfig(
         cluster,

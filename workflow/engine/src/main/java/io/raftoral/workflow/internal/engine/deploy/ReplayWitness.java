@@ -1,10 +1,10 @@
 package io.raftoral.workflow.internal.engine.deploy;
 
 import io.raftoral.proto.v1.ClientProto;
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.engine.replica.ReplayGuard;
 import io.raftoral.workflow.internal.engine.replica.ReplayResult;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.internal.engine.owners;
 
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Holder;
 import java.util.BitSet;

@@ -23,6 +23,7 @@ public final class ThreadStacks {
           "io.raftoral.workflow.internal.engine.task.",
           "io.raftoral.workflow.internal.base.",
           "io.raftoral.workflow.internal.payload.",
+          "io.raftoral.workflow.internal.support.",
           "io.raftoral.workflow.internal.wire.",
           "io.raftoral.proto.",
           "com.google.protobuf.",

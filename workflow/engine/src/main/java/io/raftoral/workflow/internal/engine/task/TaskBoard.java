@@ -2,13 +2,13 @@ package io.raftoral.workflow.internal.engine.task;
 
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
-import io.raftoral.workflow.internal.base.Futures;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.Applied;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Epoch;
 import io.raftoral.workflow.internal.engine.state.model.ExecutionRecord;
+import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.TaskExecution;

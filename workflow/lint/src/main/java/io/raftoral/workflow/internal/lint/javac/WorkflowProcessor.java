@@ -16,9 +16,6 @@ import javax.tools.Diagnostic;
  * weaving (bytecode rewriting), and nondeterministic code. The option {@code raftoral.lint} sets
  * severities, as {@link LintPolicy#parse} reads them: {@code
  * -Araftoral.lint=lock=error,locale=off}.
- *
- * <p>Since JDK 23 javac runs annotation processors only on request. Pass {@code -proc:full} to find
- * this one on the class path, or list it in Maven's {@code annotationProcessorPaths}.
  */
 public final class WorkflowProcessor extends AbstractProcessor {
   private static final String OPTION = "raftoral.lint";

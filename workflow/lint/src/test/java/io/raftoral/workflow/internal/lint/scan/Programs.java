@@ -4,15 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.analysis.PlainCode;
-import io.raftoral.workflow.internal.annotated.Calls;
 import io.raftoral.workflow.internal.bytecode.ClassIndex;
 import io.raftoral.workflow.internal.support.ClassSource;
-import io.raftoral.workflow.lint.LintPolicy;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.Field;
-import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -36,7 +31,7 @@ import javax.tools.ToolProvider;
  * Reads, compiles and scans the small programs that the lint tests use as input. In a resource
  * file, each program is a class body that follows a line starting with {@code ---}.
  */
-final class Programs {
+public final class Programs {
   private static final String HEAD =
       """
       import io.raftoral.workflow.*; import io.raftoral.workflow.annotation.*;
@@ -50,7 +45,7 @@ final class Programs {
       """;
 
   /** The number of generated lines before a program's body. */
-  static final int HEAD_LINES = (int) HEAD.lines().count();
+  public static final int HEAD_LINES = (int) HEAD.lines().count();
 
   private static final Pattern SUPPRESSION =
       Pattern.compile("@AllowNondeterminism\\(reason = \"…\", rules = .*?\\)");
@@ -58,13 +53,13 @@ final class Programs {
   private Programs() {}
 
   /** A test program, and the lint rules that it is expected to violate. */
-  record Program(String name, String rules, String body, String annotation) {
-    Program(String name, String rules, String body) {
+  public record Program(String name, String rules, String body, String annotation) {
+    public Program(String name, String rules, String body) {
       this(name, rules, body, "");
     }
 
     /** Returns a copy whose class has the suppression that an error message recommends. */
-    Program suppressedAsAdvised(String message) {
+    public Program suppressedAsAdvised(String message) {
       Matcher advice = SUPPRESSION.matcher(message);
       assertThat(advice.find()).as(message).isTrue();
       return new Program(name, rules, body, advice.group() + " ");
@@ -78,7 +73,7 @@ final class Programs {
           + "\n}\n";
     }
 
-    boolean isPlain() {
+    public boolean isPlain() {
       return body.contains("WorkflowType.of(");
     }
 
@@ -111,7 +106,7 @@ final class Programs {
   }
 
   /** Reads a file whose first paragraph lists, after one line, members that every program gets. */
-  static List<Program> readWithMembers(String file) throws IOException {
+  public static List<Program> readWithMembers(String file) throws IOException {
     String members = text(file).replaceFirst(".*", "").replaceFirst("(?s)\n(\n|---).*", "");
     // A line after a blank one is a heading.
     return read(file).stream()
@@ -119,45 +114,12 @@ final class Programs {
         .toList();
   }
 
-  static URLClassLoader loader(Path classes) throws IOException {
+  public static URLClassLoader loader(Path classes) throws IOException {
     return new URLClassLoader(new URL[] {classes.toUri().toURL()}, Programs.class.getClassLoader());
   }
 
-  /**
-   * Registers a program's plain {@code TYPE}, its nested class {@code Derived}, or its own class.
-   */
-  static void register(ClassLoader classes, Program program) throws ReflectiveOperationException {
-    Class<?> type =
-        classes.loadClass(program.name() + (program.body().contains("Derived") ? "$Derived" : ""));
-    if (program.isPlain()) {
-      Field field = type.getDeclaredField("TYPE");
-      field.setAccessible(true);
-      new Calls().checkValues((WorkflowType<?, ?>) field.get(null), LintPolicy.DEFAULT);
-      return;
-    }
-    List<Object> dependencies = new ArrayList<>();
-    for (Class<?> each : type.getDeclaredConstructors()[0].getParameterTypes()) {
-      dependencies.add(
-          create(
-              program.body().contains("class Service")
-                  ? classes.loadClass(program.name() + "$Service")
-                  : each));
-    }
-    var _ = WorkflowType.of(type, dependencies.toArray());
-  }
-
-  private static Object create(Class<?> type) throws ReflectiveOperationException {
-    if (type.isInterface()) {
-      return Proxy.newProxyInstance(
-          type.getClassLoader(), new Class<?>[] {type}, (_, _, _) -> null);
-    }
-    Constructor<?> constructor = type.getDeclaredConstructor();
-    constructor.setAccessible(true);
-    return constructor.newInstance();
-  }
-
   /** Compiles the programs, and returns the diagnostics of javac and its processors. */
-  static List<Diagnostic<? extends JavaFileObject>> compile(
+  public static List<Diagnostic<? extends JavaFileObject>> compile(
       Path directory, List<Program> programs, List<String> options) {
     JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
     DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
@@ -234,7 +196,7 @@ final class Programs {
     return findings;
   }
 
-  static void assertCompiles(List<Diagnostic<? extends JavaFileObject>> diagnostics) {
+  public static void assertCompiles(List<Diagnostic<? extends JavaFileObject>> diagnostics) {
     assertThat(diagnostics).filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR).isEmpty();
   }
 }

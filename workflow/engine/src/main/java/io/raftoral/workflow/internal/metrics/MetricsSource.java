@@ -1,6 +1,7 @@
-package io.raftoral.workflow.internal.node;
+package io.raftoral.workflow.internal.metrics;
 
 import io.raftoral.workflow.internal.engine.cluster.LatencyRecorder;
+import io.raftoral.workflow.internal.metrics.Measurements;
 
 /** A node as a source of metrics. */
 public interface MetricsSource {

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.internal.node;
+package io.raftoral.workflow.internal.metrics;
 
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.RaftDriver.DriverStats;
@@ -83,7 +83,7 @@ public record Measurements(
     return Stream.of(Refusal.values()).map(Measurements::causeTag).toList();
   }
 
-  static String causeTag(Refusal refusal) {
+  public static String causeTag(Refusal refusal) {
     return refusal.name().toLowerCase(Locale.ROOT);
   }
 }

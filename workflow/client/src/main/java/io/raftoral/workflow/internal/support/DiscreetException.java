@@ -1,4 +1,4 @@
-package io.raftoral.workflow.internal.base;
+package io.raftoral.workflow.internal.support;
 
 import org.jspecify.annotations.Nullable;
 

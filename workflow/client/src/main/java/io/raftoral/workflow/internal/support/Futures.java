@@ -1,4 +1,4 @@
-package io.raftoral.workflow.internal.base;
+package io.raftoral.workflow.internal.support;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
