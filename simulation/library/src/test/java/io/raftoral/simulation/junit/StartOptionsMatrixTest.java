@@ -98,7 +98,8 @@ class StartOptionsMatrixTest {
     assertThat(
             Arrays.stream(ScheduleOptions.class.getRecordComponents())
                 .map(RecordComponent::getName))
-        .containsExactlyInAnyOrder("overlap", "catchUp", "queue", "headers");
+        .containsExactlyInAnyOrder(
+            "overlap", "catchUp", "queue", "headers", "runTimeout", "start", "end");
   }
 
   /**
@@ -117,7 +118,7 @@ class StartOptionsMatrixTest {
     "CONTINUE_AS_NEW,       yes yes yes yes no  no  yes yes",
     "CONTINUE_THEN_RESTART, yes yes yes yes no  no  yes yes",
     "CHILD,                 no  no  no  yes no  no  -   -",
-    "SCHEDULE,              -   -   yes yes -   -   -   -"
+    "SCHEDULE,              yes yes yes yes -   -   -   -"
   })
   void eachOptionAppliesToTheNewRunAsDocumented(Creation creation, String row) {
     Iterator<String> expected = List.of(row.split(" +")).iterator();
@@ -157,7 +158,7 @@ class StartOptionsMatrixTest {
                 TIMEOUT,
                 options.headers(),
                 options.queue(),
-                null,
+                options.timeout(),
                 null,
                 null);
         client.schedules().create(id, ScheduleTiming.every(DELAY), PROBE, "in", scheduleOptions);
