@@ -359,7 +359,7 @@ public final class Shop {
     client.schedules().pause("paused");
     client
         .schedules()
-        .create(
+        .put(
             "stock-taking",
             ScheduleTiming.cron("30 2 29 2 *", ZoneId.of("Europe/Prague")),
             Loan::run,

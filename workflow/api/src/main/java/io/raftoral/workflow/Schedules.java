@@ -38,20 +38,6 @@ public interface Schedules {
       String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options);
 
   /**
-   * Creates a schedule from a reference to a workflow's entry method, such as {@code Cleanup::run}.
-   * The method has one parameter and a result. For other entry methods, use {@code put}.
-   */
-  default <W, A extends @Nullable Object, R extends @Nullable Object> void create(
-      String id,
-      ScheduleTiming timing,
-      Entry.One<W, A, R> entry,
-      A input,
-      ScheduleOptions options) {
-    AnnotatedClasses.PlainStart start = Providers.annotated().plain(entry, input);
-    create(id, timing, start.type(), start.input(), options);
-  }
-
-  /**
    * Creates a schedule or updates the existing one with this ID. An identical schedule is left
    * unchanged, so a service can call this at every startup, even after the schedule's end, and
    * change the timing in a later release.
