@@ -47,7 +47,9 @@ class ApiBoundaryTest {
               .isEqualTo(!isPublic);
           String name = relative.getParent().toString().replace('/', '.');
           if (name.startsWith("io.raftoral.workflow") && !MAIN_CLASS_PACKAGES.contains(name)) {
-            assertThat(name.contains(".internal.")).as("whether %s is internal", name).isEqualTo(!isPublic);
+            assertThat(name.contains(".internal."))
+                .as("whether %s is internal", name)
+                .isEqualTo(!isPublic);
           }
           checked.add(relative);
         }
@@ -78,7 +80,14 @@ class ApiBoundaryTest {
     try (Stream<Path> workflow = Files.list(ROOT.resolve("workflow"));
         Stream<Path> integrations = Files.list(ROOT.resolve("integrations"))) {
       Stream<Path> others =
-          Stream.of("raft", "proto", "transport", "storage", "server", "simulation/library", "workflow/artifacts/client")
+          Stream.of(
+                  "raft",
+                  "proto",
+                  "transport",
+                  "storage",
+                  "server",
+                  "simulation/library",
+                  "workflow/artifacts/client")
               .map(ROOT::resolve);
       return Stream.concat(others, Stream.concat(workflow, integrations))
           .map(module -> module.resolve("src/main/java"))

@@ -221,7 +221,8 @@ class ModuleDirectionTest {
             "io.raftoral.workflow..",
             "io.raftoral.console..")
         .and()
-        .resideOutsideOfPackages("io.raftoral.workflow.internal.annotated..", "io.raftoral.workflow.internal.weave..")
+        .resideOutsideOfPackages(
+            "io.raftoral.workflow.internal.annotated..", "io.raftoral.workflow.internal.weave..")
         .and()
         .doNotHaveSimpleName("WorkflowLog")
         .and()

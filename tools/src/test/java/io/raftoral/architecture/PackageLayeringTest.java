@@ -121,7 +121,8 @@ class PackageLayeringTest {
   void neitherTheEngineNorTheAnalysisDependsOnTheLint() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.raftoral.workflow.internal.engine..", "io.raftoral.workflow.internal.analysis..")
+        .resideInAnyPackage(
+            "io.raftoral.workflow.internal.engine..", "io.raftoral.workflow.internal.analysis..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("io.raftoral.workflow.lint", "io.raftoral.workflow.internal.lint..")

@@ -472,7 +472,8 @@ public enum PlantedBug {
   DELETED_BEFORE_EXPORT(
       "a run is deleted before it is exported",
       Profile.OPERATIONS,
-      new Returns("io.raftoral.workflow.internal.engine.state.store.ExporterTable", "isPending", 0)),
+      new Returns(
+          "io.raftoral.workflow.internal.engine.state.store.ExporterTable", "isPending", 0)),
   MANIFEST_OMITS_RECORDS(
       "an expired run leaves its signals and request IDs behind",
       Profile.OPERATIONS,
@@ -499,7 +500,8 @@ public enum PlantedBug {
   LOST_REQUEST_NOT_REPORTED(
       "a request whose entry was overwritten gets no response",
       Profile.OPERATIONS,
-      new Returns("io.raftoral.workflow.internal.engine.request.EngineRequests$Proposal", "isLost", 0)),
+      new Returns(
+          "io.raftoral.workflow.internal.engine.request.EngineRequests$Proposal", "isLost", 0)),
   QUEUE_ALARM_NOT_ARMED(
       "a new leader does not dispatch a queue that waits for its rate",
       Profile.OPERATIONS,

@@ -10,8 +10,8 @@ import java.time.Instant;
  * @param origin the backup from which this cluster was itself restored, or empty if none
  * @param node the name of the node that took the backup
  * @param takenAt when the backup was taken, by that node's clock
- * @param index the index of the last log entry included. The backup contains everything acknowledged before it was
- *     requested, and any entries applied while it was being opened
+ * @param index the index of the last log entry included. The backup contains everything
+ *     acknowledged before it was requested, and any entries applied while it was being opened
  * @param indexTerm the Raft term of that entry
  * @param term the Raft term in which the backup was taken
  * @param bytes the size of the state, which is approximately the file size

@@ -2,7 +2,9 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Thrown when a parallel branch fails with a checked exception, which is available as the cause. */
+/**
+ * Thrown when a parallel branch fails with a checked exception, which is available as the cause.
+ */
 public final class BranchFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 

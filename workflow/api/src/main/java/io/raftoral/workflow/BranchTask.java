@@ -2,7 +2,9 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** A task that is executed once per input, in parallel branches; see {@link WorkflowContext#all}. */
+/**
+ * A task that is executed once per input, in parallel branches; see {@link WorkflowContext#all}.
+ */
 @FunctionalInterface
 public interface BranchTask<A extends @Nullable Object, T extends @Nullable Object> {
   /**

@@ -3,8 +3,8 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a setting is invalid or unusable, such as a malformed address, an unknown peer, or a port or directory
- * that is in use.
+ * Thrown when a setting is invalid or unusable, such as a malformed address, an unknown peer, or a
+ * port or directory that is in use.
  */
 public final class ConfigurationException extends RaftoralException {
   private static final long serialVersionUID = 1L;

@@ -4,10 +4,10 @@ import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Functional interfaces for references to workflow methods, which let the compiler check argument and result types.
- * Examples: {@code client.start(Checkout::run, "order-42", order)} and {@code run.signal(Approval::decide, decision)}.
- * The interfaces are serializable only so that the referenced method can be identified; the references are never
- * serialized or invoked.
+ * Functional interfaces for references to workflow methods, which let the compiler check argument
+ * and result types. Examples: {@code client.start(Checkout::run, "order-42", order)} and {@code
+ * run.signal(Approval::decide, decision)}. The interfaces are serializable only so that the
+ * referenced method can be identified; the references are never serialized or invoked.
  */
 public final class Entry {
   private Entry() {}
@@ -21,14 +21,16 @@ public final class Entry {
 
   /** A reference to a method with one parameter. */
   @FunctionalInterface
-  public interface One<W, A extends @Nullable Object, R extends @Nullable Object> extends Serializable {
+  public interface One<W, A extends @Nullable Object, R extends @Nullable Object>
+      extends Serializable {
     /** The referenced method; never called through this interface. */
     R run(W workflow, A first) throws Exception;
   }
 
   /** A reference to a method with two parameters. */
   @FunctionalInterface
-  public interface Two<W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
+  public interface Two<
+          W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       extends Serializable {
     /** The referenced method; never called through this interface. */
     R run(W workflow, A first, B second) throws Exception;
@@ -63,7 +65,8 @@ public final class Entry {
 
   /** A reference to a void method with two parameters. */
   @FunctionalInterface
-  public interface TwoVoid<W, A extends @Nullable Object, B extends @Nullable Object> extends Serializable {
+  public interface TwoVoid<W, A extends @Nullable Object, B extends @Nullable Object>
+      extends Serializable {
     /** The referenced method; never called through this interface. */
     void run(W workflow, A first, B second) throws Exception;
   }

@@ -1,9 +1,9 @@
 package io.raftoral.workflow;
 
 /**
- * Determines what a {@linkplain RaftoralClient#restart(String, long, LaterSignals, String) restart} does with signals
- * and updates that the workflow received after the restart position. Those that were still pending are always
- * delivered.
+ * Determines what a {@linkplain RaftoralClient#restart(String, long, LaterSignals, String) restart}
+ * does with signals and updates that the workflow received after the restart position. Those that
+ * were still pending are always delivered.
  */
 public enum LaterSignals {
   /** Redelivers them, because the restart discards their effect on the run. */

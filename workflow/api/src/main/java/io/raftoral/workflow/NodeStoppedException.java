@@ -2,7 +2,10 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Thrown when the node has been closed or has stopped after a failure. The node's log explains the failure. */
+/**
+ * Thrown when the node has been closed or has stopped after a failure. The node's log explains the
+ * failure.
+ */
 public final class NodeStoppedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 

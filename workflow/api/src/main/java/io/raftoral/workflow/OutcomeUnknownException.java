@@ -2,7 +2,10 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Thrown to workflow code, on every replica, when an at-most-once side effect started but its outcome was lost. */
+/**
+ * Thrown to workflow code, on every replica, when an at-most-once side effect started but its
+ * outcome was lost.
+ */
 public final class OutcomeUnknownException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 

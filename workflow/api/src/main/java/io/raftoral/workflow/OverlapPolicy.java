@@ -7,7 +7,8 @@ public enum OverlapPolicy {
   /** Starts another run concurrently. */
   ALLOW,
   /**
-   * Starts one run after the previous run ends. If several times become due in the meantime, only the first is used.
+   * Starts one run after the previous run ends. If several times become due in the meantime, only
+   * the first is used.
    */
   BUFFER_ONE,
   /** Starts a run for every due time, sequentially. */

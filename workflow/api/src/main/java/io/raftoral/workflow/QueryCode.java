@@ -3,8 +3,8 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A query handler, which reads a run's committed state. It must not modify anything, and runs on the node that receives
- * the query.
+ * A query handler, which reads a run's committed state. It must not modify anything, and runs on
+ * the node that receives the query.
  */
 @FunctionalInterface
 public interface QueryCode<A extends @Nullable Object, R extends @Nullable Object> {

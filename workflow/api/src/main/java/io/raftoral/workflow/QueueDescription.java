@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param begunPerSecond the average number of starts per second over the last {@link #RATE_WINDOW}
  * @param oldest when the oldest waiting entry was queued; null if none is waiting
  * @param places up to {@value #MAX_PLACES} permit holders, oldest first; empty in a list of queues
- * @param waits up to {@value #MAX_PLACES} of the longest-waiting entries, in arrival order; empty in a list of queues
+ * @param waits up to {@value #MAX_PLACES} of the longest-waiting entries, in arrival order; empty
+ *     in a list of queues
  * @param revision identifies the queue's current settings, for {@link Queues#ifUnchanged}
  */
 public record QueueDescription(
@@ -36,7 +37,9 @@ public record QueueDescription(
   /** The maximum number of permit holders, and of waiting entries, in a description. */
   public static final int MAX_PLACES = 100;
 
-  /** The window over which the start rate is measured: ten whole seconds, or less for a newer queue. */
+  /**
+   * The window over which the start rate is measured: ten whole seconds, or less for a newer queue.
+   */
   public static final Duration RATE_WINDOW = Duration.ofSeconds(10);
 
   /** Copies the lists. */

@@ -11,4 +11,5 @@ import java.time.Instant;
  * @param priority the {@linkplain QueueEntry#priority priority}
  * @param since when the run was queued, or the side effect requested a permit
  */
-public record QueueWait(String workflowId, long run, String effect, String key, int priority, Instant since) {}
+public record QueueWait(
+    String workflowId, long run, String effect, String key, int priority, Instant since) {}

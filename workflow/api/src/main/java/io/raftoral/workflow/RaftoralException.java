@@ -3,8 +3,8 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The base class of the exceptions that Raftoral throws to application code. Messages state what failed and what to do
- * about it.
+ * The base class of the exceptions that Raftoral throws to application code. Messages state what
+ * failed and what to do about it.
  */
 public abstract sealed class RaftoralException extends RuntimeException
     permits BranchFailedException,

@@ -14,12 +14,19 @@ import java.util.List;
  * @param stack the stack frames of a stuck thread, innermost first; empty for other kinds
  */
 public record RunProblem(
-    Kind kind, String message, long position, String expected, String actual, String line, List<String> stack) {
+    Kind kind,
+    String message,
+    long position,
+    String expected,
+    String actual,
+    String line,
+    List<String> stack) {
 
   /** The reason why a replica is blocked. */
   public enum Kind {
     /**
-     * The code requested a different operation than the journal records, because it is nondeterministic or has changed.
+     * The code requested a different operation than the journal records, because it is
+     * nondeterministic or has changed.
      */
     DIVERGED,
     /** The run's workflow type and version are not registered on the node. */
@@ -27,8 +34,8 @@ public record RunProblem(
     /** The run's thread is looping, or blocking outside the engine. It may recover by itself. */
     STUCK,
     /**
-     * The engine failed while executing this replica, or lacks a key for its values. Also used for unknown kinds
-     * reported by later releases.
+     * The engine failed while executing this replica, or lacks a key for its values. Also used for
+     * unknown kinds reported by later releases.
      */
     ENGINE_FAILURE
   }

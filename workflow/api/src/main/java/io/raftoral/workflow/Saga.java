@@ -2,14 +2,18 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Registers the compensations that undo a saga's steps if it fails; see {@link WorkflowContext#saga}. */
+/**
+ * Registers the compensations that undo a saga's steps if it fails; see {@link
+ * WorkflowContext#saga}.
+ */
 public interface Saga {
   /**
-   * Registers the compensation for a step. Call this immediately before the step, because a step with an unknown
-   * outcome must also be undone. A compensation must therefore tolerate a step that never happened.
+   * Registers the compensation for a step. Call this immediately before the step, because a step
+   * with an unknown outcome must also be undone. A compensation must therefore tolerate a step that
+   * never happened.
    *
-   * @param compensation runs if the saga fails or is cancelled, in reverse order of registration; it usually calls a
-   *     side effect
+   * @param compensation runs if the saga fails or is cancelled, in reverse order of registration;
+   *     it usually calls a side effect
    */
   void compensateWith(Compensation compensation);
 
@@ -19,8 +23,8 @@ public interface Saga {
     /**
      * Undoes the step.
      *
-     * @throws Exception if the compensation fails; the exception is added to the saga's, and the remaining
-     *     compensations still run
+     * @throws Exception if the compensation fails; the exception is added to the saga's, and the
+     *     remaining compensations still run
      */
     void run() throws Exception;
   }

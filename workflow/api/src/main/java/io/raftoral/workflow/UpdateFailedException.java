@@ -10,9 +10,16 @@ public final class UpdateFailedException extends RaftoralException {
   /** The message of the original exception. */
   private final String failureMessage;
 
-  /** Creates an exception from the update's name and the class name and message of the original exception. */
+  /**
+   * Creates an exception from the update's name and the class name and message of the original
+   * exception.
+   */
   public UpdateFailedException(String update, String failureType, String failureMessage) {
-    super(update + " failed: " + failureType + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
+    super(
+        update
+            + " failed: "
+            + failureType
+            + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
     this.failureType = failureType;
     this.failureMessage = failureMessage;
   }

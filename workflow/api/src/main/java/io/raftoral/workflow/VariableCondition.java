@@ -1,11 +1,12 @@
 package io.raftoral.workflow;
 
 /**
- * A condition on a replicated variable, for filtering runs; see {@link RunFilter#where}. A run that never assigned the
- * variable matches no condition on it.
+ * A condition on a replicated variable, for filtering runs; see {@link RunFilter#where}. A run that
+ * never assigned the variable matches no condition on it.
  *
- * @param json the value to compare with, as JSON. Comparison is by value, so 1 equals 1.0. Numbers, zoned times,
- *     durations and other strings are ordered; values of different kinds are neither less nor greater than each other
+ * @param json the value to compare with, as JSON. Comparison is by value, so 1 equals 1.0. Numbers,
+ *     zoned times, durations and other strings are ordered; values of different kinds are neither
+ *     less nor greater than each other
  */
 public record VariableCondition(String variable, Comparison comparison, String json) {
 

@@ -24,19 +24,22 @@ public sealed interface Verified<T extends @Nullable Object> {
   }
 
   /**
-   * Returns the verdict that the side effect was not performed and can no longer be performed. It is retried if its
-   * retry policy has attempts left.
+   * Returns the verdict that the side effect was not performed and can no longer be performed. It
+   * is retried if its retry policy has attempts left.
    *
-   * <p>It is not enough that the external service has no record of the call, because the original request may still be
-   * in flight. Return this verdict only if a duplicate is harmless, or if the service will reject that request from now
-   * on because it has seen {@link EffectContext#fencingToken()} or was told to reject
-   * {@link EffectContext#idempotencyKey()}.
+   * <p>It is not enough that the external service has no record of the call, because the original
+   * request may still be in flight. Return this verdict only if a duplicate is harmless, or if the
+   * service will reject that request from now on because it has seen {@link
+   * EffectContext#fencingToken()} or was told to reject {@link EffectContext#idempotencyKey()}.
    */
   static <T extends @Nullable Object> Verified<T> ruledOut() {
     return new RuledOut<>();
   }
 
-  /** Returns the verdict that the outcome is unknown. The workflow receives an {@link OutcomeUnknownException}. */
+  /**
+   * Returns the verdict that the outcome is unknown. The workflow receives an {@link
+   * OutcomeUnknownException}.
+   */
   static <T extends @Nullable Object> Verified<T> unknown() {
     return new Unknown<>();
   }

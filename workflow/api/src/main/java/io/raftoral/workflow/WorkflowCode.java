@@ -3,8 +3,8 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The code of a workflow: plain, single-threaded, deterministic Java. Every replica executes it, so time, randomness
- * and external services must be accessed through the {@link WorkflowContext}.
+ * The code of a workflow: plain, single-threaded, deterministic Java. Every replica executes it, so
+ * time, randomness and external services must be accessed through the {@link WorkflowContext}.
  *
  * @param <I> the input type
  * @param <O> the result type

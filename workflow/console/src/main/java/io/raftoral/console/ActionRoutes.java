@@ -336,9 +336,7 @@ final class ActionRoutes {
             ? requestedPosition
             : call.dryRun() ? plan.position() : plan.positionOrThrow();
     String keyWarning =
-        requestedPosition == null || call.dryRun()
-            ? RestartPoint.keyWarning(client, id, run)
-            : "";
+        requestedPosition == null || call.dryRun() ? RestartPoint.keyWarning(client, id, run) : "";
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
     String command = (later == LaterSignals.DROP ? shell.flag("drop-signals") : shell).about(id);
     if (call.dryRun()) {

@@ -44,7 +44,8 @@ class PlantedRecoveryBugsIT {
   @Test
   void theHoldMissesNewIds() throws ReflectiveOperationException {
     // Variable 3 is the reason for starting the replica.
-    ClassDesc reason = ClassDesc.of("io.raftoral.workflow.internal.engine.lifecycle.Runs$StartReason");
+    ClassDesc reason =
+        ClassDesc.of("io.raftoral.workflow.internal.engine.lifecycle.Runs$StartReason");
     assertThat(
             failure(
                 GENERATED,

@@ -283,8 +283,7 @@ final class OutageExecution {
   private boolean restart(RunSummary run) {
     RestartPlan plan = client.restartPlan(MAIN, run.run());
     boolean safe =
-        plan.warning().isEmpty()
-            && RestartPoint.keyWarning(client, MAIN, run.run()).isEmpty();
+        plan.warning().isEmpty() && RestartPoint.keyWarning(client, MAIN, run.run()).isEmpty();
     if (safe) {
       log("restart at " + plan.position());
       client.restart(MAIN, plan.position(), requestId());

@@ -62,7 +62,8 @@ public enum PlantedOutageBug {
       Focus.RETRIED_RUN + " ^\\w+..PAY CHARGE[^]]*PT1H",
       returning(0, "engine.request.KeyInheritance", "keyOf", "recorded")),
   REFUNDED_STEP_INHERITS_ITS_KEY(
-      Focus.RETRIED_RUN + " SAGA", skipping("restart.RestartPoint", "forRetry", "checkRetriedSteps")),
+      Focus.RETRIED_RUN + " SAGA",
+      skipping("restart.RestartPoint", "forRetry", "checkRetriedSteps")),
   NEXT_ITERATION_INHERITS_THE_KEY(
       Focus.RETRIED_RUN + " ^\\w+..PAY_TWICE",
       new CallPatch(

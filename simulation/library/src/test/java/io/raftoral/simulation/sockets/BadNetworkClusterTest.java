@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.transport.testing.FaultProxy;
 import io.raftoral.transport.testing.Faults;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.internal.metrics.Measurements;
 import io.raftoral.workflow.internal.metrics.MetricsSource;
 import java.nio.file.Path;
 import java.util.function.ToLongFunction;

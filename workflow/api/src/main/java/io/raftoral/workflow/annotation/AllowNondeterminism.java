@@ -7,21 +7,28 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Suppresses findings of the determinism lint in the annotated class, method or constructor, and documents why that is
- * safe.
+ * Suppresses findings of the determinism lint in the annotated class, method or constructor, and
+ * documents why that is safe.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD, ElementType.CONSTRUCTOR})
 public @interface AllowNondeterminism {
   /**
-   * Explains why every replica still computes the same result. The lint reports a suppression whose reason is blank.
+   * Explains why every replica still computes the same result. The lint reports a suppression whose
+   * reason is blank.
    */
   String reason();
 
-  /** The IDs of the rules to suppress, which the lint prints in brackets. If empty, all rules are suppressed. */
+  /**
+   * The IDs of the rules to suppress, which the lint prints in brackets. If empty, all rules are
+   * suppressed.
+   */
   String[] rules() default {};
 
-  /** Whether to suppress findings in the code that the method calls as well, wherever that code is declared. */
+  /**
+   * Whether to suppress findings in the code that the method calls as well, wherever that code is
+   * declared.
+   */
   boolean callees() default false;
 }

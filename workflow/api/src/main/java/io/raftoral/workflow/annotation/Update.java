@@ -7,9 +7,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a method as an update handler, which changes a run's state and returns a result to the client. The client waits
- * for the return value or exception, as in {@code int left = run.update(Cart::add, item)}. The threading rules of
- * {@link Signal} handlers apply.
+ * Marks a method as an update handler, which changes a run's state and returns a result to the
+ * client. The client waits for the return value or exception, as in {@code int left =
+ * run.update(Cart::add, item)}. The threading rules of {@link Signal} handlers apply.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -19,8 +19,8 @@ public @interface Update {
   String name() default "";
 
   /**
-   * The name of a validator method in the same class, with the same parameters, that is called before the handler. It
-   * rejects the update by throwing, which leaves the run unchanged.
+   * The name of a validator method in the same class, with the same parameters, that is called
+   * before the handler. It rejects the update by throwing, which leaves the run unchanged.
    */
   String validator() default "";
 }

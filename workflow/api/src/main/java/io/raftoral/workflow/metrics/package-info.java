@@ -1,5 +1,6 @@
 /**
- * Exports a node's metrics to Micrometer. Micrometer is an optional dependency. {@code docs/metrics.md} lists the main meters.
+ * Exports a node's metrics to Micrometer. Micrometer is an optional dependency. {@code
+ * docs/metrics.md} lists the main meters.
  */
 @NullMarked
 package io.raftoral.workflow.metrics;

@@ -9,7 +9,8 @@ public final class Names {
   private Names() {}
 
   /**
-   * Returns {@code name} if it consists of 1 to 128 ASCII letters, digits, dots, underscores and dashes.
+   * Returns {@code name} if it consists of 1 to 128 ASCII letters, digits, dots, underscores and
+   * dashes.
    *
    * @param what the kind of name, for error messages
    * @throws ConfigurationException if the name is invalid
@@ -22,7 +23,12 @@ public final class Names {
     for (int i = 0; i < name.length(); i++) {
       char c = name.charAt(i);
       boolean allowed =
-          c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '.' || c == '_' || c == '-';
+          c >= 'a' && c <= 'z'
+              || c >= 'A' && c <= 'Z'
+              || c >= '0' && c <= '9'
+              || c == '.'
+              || c == '_'
+              || c == '-';
       if (!allowed) {
         throw new ConfigurationException(
             what + " name \"" + name + "\": only letters, digits, '.', '_' and '-' are allowed");

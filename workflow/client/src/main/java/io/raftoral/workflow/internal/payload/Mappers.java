@@ -28,8 +28,8 @@ import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
 
 /**
- * The JSON mappers for each {@linkplain io.raftoral.workflow.internal.wire.Format format version}. Each is
- * named after the first format that uses it, and can read the output of all others.
+ * The JSON mappers for each {@linkplain io.raftoral.workflow.internal.wire.Format format version}.
+ * Each is named after the first format that uses it, and can read the output of all others.
  */
 final class Mappers {
   /** For runs that started on release 0.1.0. Its output must never change. */

@@ -4,10 +4,16 @@ import java.lang.reflect.Type;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Declares the signals and updates of workflow code whose handlers are fixed for the whole lifetime of every run. */
+/**
+ * Declares the signals and updates of workflow code whose handlers are fixed for the whole lifetime
+ * of every run.
+ */
 @FunctionalInterface
 public interface SignalTypes {
-  /** Returns the type to which a signal's value is deserialized, or null if the code does not handle that signal. */
+  /**
+   * Returns the type to which a signal's value is deserialized, or null if the code does not handle
+   * that signal.
+   */
   @Nullable Type signalType(String signal);
 
   /** Returns the value type of each handled signal, by name. */

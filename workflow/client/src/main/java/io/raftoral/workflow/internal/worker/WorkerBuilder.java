@@ -36,13 +36,12 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   /**
-   * Traces handlers with the first of a client's interceptors that is a {@link Tracer}. Call
-   * this before adding any handler.
+   * Traces handlers with the first of a client's interceptors that is a {@link Tracer}. Call this
+   * before adding any handler.
    */
   public WorkerBuilder tracedBy(List<?> interceptors) {
     tracer =
-        (Tracer)
-            interceptors.stream().filter(Tracer.class::isInstance).findFirst().orElse(null);
+        (Tracer) interceptors.stream().filter(Tracer.class::isInstance).findFirst().orElse(null);
     return this;
   }
 

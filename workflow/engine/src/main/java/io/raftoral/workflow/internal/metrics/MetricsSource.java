@@ -1,7 +1,6 @@
 package io.raftoral.workflow.internal.metrics;
 
 import io.raftoral.workflow.internal.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.internal.metrics.Measurements;
 
 /** A node as a source of metrics. */
 public interface MetricsSource {

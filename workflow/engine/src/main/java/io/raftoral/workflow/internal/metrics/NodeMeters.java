@@ -221,9 +221,7 @@ public final class NodeMeters implements MeterBinder {
         ToDoubleFunction<Measurements> value) {
       var _ =
           FunctionCounter.builder(
-                  name,
-                  NodeMeters.this,
-                  metrics -> value.applyAsDouble(metrics.measurements()))
+                  name, NodeMeters.this, metrics -> value.applyAsDouble(metrics.measurements()))
               .baseUnit(unit.isEmpty() ? null : unit)
               .description(description)
               .tags(removeExisting(name, tags))

@@ -79,8 +79,7 @@ class FailedStepRetryTest {
     cluster.run(type(this::checkout));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
-        .contains("charge", "retryStep");
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).contains("charge", "retryStep");
     cluster.down.clear();
     cluster.client.restart("w", cluster.client.restartPoint("w"));
     cluster.assertBooked("reserve", "charge", "charge", "ship");
@@ -104,8 +103,7 @@ class FailedStepRetryTest {
     cluster.racing.finish();
 
     assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
-        .contains("new operation key");
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).contains("new operation key");
   }
 
   @Test
@@ -126,8 +124,7 @@ class FailedStepRetryTest {
     cluster.racing.cancel();
     cluster.racing.finish();
 
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
-        .contains("compensation-incomplete");
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).contains("compensation-incomplete");
   }
 
   @Test
@@ -158,8 +155,7 @@ class FailedStepRetryTest {
                       return call(context, "charge");
                     })));
     assertRefused("charge", "may have undone it");
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0))
-        .doesNotContain("retryStep");
+    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).doesNotContain("retryStep");
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).noneMatch(warning -> warning.contains("retryStep"));
   }

@@ -31,11 +31,16 @@ class EncryptedSearchTest {
   record Order(String customer) {}
 
   private static final WorkflowType<Order, String> TYPE =
-      WorkflowType.<Order, String>of("order", 1, Order.class, String.class, (context, order) -> {
-            context.replicated("indexed", String.class, "").set(order.customer());
-            context.replicated("unindexed", String.class, "").set(order.customer());
-            throw new IllegalStateException("card declined");
-          })
+      WorkflowType.<Order, String>of(
+              "order",
+              1,
+              Order.class,
+              String.class,
+              (context, order) -> {
+                context.replicated("indexed", String.class, "").set(order.customer());
+                context.replicated("unindexed", String.class, "").set(order.customer());
+                throw new IllegalStateException("card declined");
+              })
           .withSearchable("customer", "indexed", "tenant");
 
   @TempDir private Path directory;
@@ -45,7 +50,9 @@ class EncryptedSearchTest {
   @BeforeEach
   void open() {
     cluster = new TestCluster(directory, 1, TYPE);
-    cluster.others = (node, builder) -> builder.valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));
+    cluster.others =
+        (node, builder) ->
+            builder.valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));
     client = cluster.startAll().leader().client();
   }
 
@@ -55,7 +62,8 @@ class EncryptedSearchTest {
   }
 
   private void run(String id, StartOptions options) {
-    assertThatThrownBy(client.start(TYPE, id, new Order("Ada"), options)::result).isInstanceOf(WorkflowFailedException.class);
+    assertThatThrownBy(client.start(TYPE, id, new Order("Ada"), options)::result)
+        .isInstanceOf(WorkflowFailedException.class);
   }
 
   private List<String> found(RunSearch search) {
@@ -82,14 +90,19 @@ class EncryptedSearchTest {
     for (String name : List.of("customer", "indexed", "unindexed")) {
       RunFilter filter = where(name, "Ada");
       assertRejected(() -> client.list(filter), "\"" + name + "\" is encrypted");
-      assertRejected(() -> client.search(RunSearch.ALL.withFilter(filter)), "\"" + name + "\" is encrypted");
+      assertRejected(
+          () -> client.search(RunSearch.ALL.withFilter(filter)), "\"" + name + "\" is encrypted");
       assertThat(found(RunSearch.ALL.withFilter(filter).withIdPrefix("other"))).isEmpty();
     }
-    assertRejected(() -> client.search(RunSearch.ALL.withFailure("declined")), "failure messages are encrypted");
+    assertRejected(
+        () -> client.search(RunSearch.ALL.withFailure("declined")),
+        "failure messages are encrypted");
     assertRejected(() -> client.search(RunSearch.ALL.withText("Ada")), "values are encrypted");
-    assertRejected(() -> client.search(RunSearch.ALL.withText("encrypted")), "values are encrypted");
+    assertRejected(
+        () -> client.search(RunSearch.ALL.withText("encrypted")), "values are encrypted");
 
-    assertThat(found(RunSearch.ALL.withFilter(where("tenant", "blue")))).containsExactly("with-header");
+    assertThat(found(RunSearch.ALL.withFilter(where("tenant", "blue"))))
+        .containsExactly("with-header");
     assertThat(found(RunSearch.ALL.withFilter(where("tenant", "red")))).isEmpty();
     assertThat(found(RunSearch.ALL.withText("without"))).containsExactly("without-header");
     assertThat(found(RunSearch.ALL.withFailure("IllegalState"))).hasSize(2);
@@ -99,7 +112,8 @@ class EncryptedSearchTest {
   void groupsNameTheExceptionClassAndSayThatAValueIsEncrypted() {
     run("o", StartOptions.DEFAULT);
     RunMatches all = client.search(RunSearch.ALL.withGroupBy("customer"));
-    assertThat(all.failures()).containsExactly(new RunMatches.FailureCount("IllegalStateException", 1));
+    assertThat(all.failures())
+        .containsExactly(new RunMatches.FailureCount("IllegalStateException", 1));
     assertThat(all.groups().toString()).contains("\"(encrypted)\"");
   }
 }

@@ -23,17 +23,22 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** On a real node that finishes runs as fast as it can, retention keeps up, and the search index stays within its budget. */
+/**
+ * On a real node that finishes runs as fast as it can, retention keeps up, and the search index
+ * stays within its budget.
+ */
 class RetentionIT {
   private static final int RUNS = Integer.getInteger("raftoral.retention.runs", 300_000);
   private static final int CALLERS = 256;
   private static final long INDEX_BYTES = 8 << 20;
-  private static final WorkflowType<Integer, Integer> TRIVIAL = WorkflowType.of("trivial", 1, Integer.class, Integer.class, (_, input) -> input);
+  private static final WorkflowType<Integer, Integer> TRIVIAL =
+      WorkflowType.of("trivial", 1, Integer.class, Integer.class, (_, input) -> input);
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Timeout(600)
-  void storedRunsLevelOffUnderFullLoad(boolean everyNode, @TempDir Path directory) throws Exception {
+  void storedRunsLevelOffUnderFullLoad(boolean everyNode, @TempDir Path directory)
+      throws Exception {
     try (RaftoralNode node =
             Raftoral.node("n1")
                 .listen("127.0.0.1:0")
@@ -57,7 +62,9 @@ class RetentionIT {
       }
 
       RunMatches.IndexState index = client.search(RunSearch.ALL).index();
-      assertThat(index.runs() + index.omitted()).as("stored runs when the load ends").isLessThan(RUNS / 4);
+      assertThat(index.runs() + index.omitted())
+          .as("stored runs when the load ends")
+          .isLessThan(RUNS / 4);
       assertThat(client.stream(RunFilter.ALL).count()).isLessThan(RUNS / 4);
     }
   }

@@ -11,8 +11,7 @@ public final class AgentMain {
   /** Called by the JVM. The agent has no options. */
   public static void premain(@Nullable String options, Instrumentation instrumentation) {
     // The JVM has added only this jar to the class path.
-    if (ClassLoader.getSystemResource(
-            "io/raftoral/workflow/internal/weave/WeavingAgent.class")
+    if (ClassLoader.getSystemResource("io/raftoral/workflow/internal/weave/WeavingAgent.class")
         == null) {
       // SLF4J is missing too, and an exception here would abort the JVM with a core dump.
       System.getLogger(AgentMain.class.getName())

@@ -13,12 +13,18 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
-/** The carrier threads of the JVM's virtual thread scheduler at one moment. Inspecting them needs no safepoint. */
+/**
+ * The carrier threads of the JVM's virtual thread scheduler at one moment. Inspecting them needs no
+ * safepoint.
+ */
 final class Carriers {
   /** The scheduler's default limit for its number of carriers. */
   static final int DEFAULT_MAX = 256;
 
-  /** No task is submitted while this many are queued. Each takes one array element, so this bounds the heap used to a few MiB. */
+  /**
+   * No task is submitted while this many are queued. Each takes one array element, so this bounds
+   * the heap used to a few MiB.
+   */
   private static final int MAX_QUEUED_TASKS = 1 << 19;
 
   private static final ForkJoinTask<?> NO_OP = ForkJoinTask.adapt(() -> {});
@@ -35,28 +41,43 @@ final class Carriers {
       root = root.getParent();
     }
     Thread[] all = new Thread[root.activeCount() + DEFAULT_MAX];
-    threads = Arrays.stream(all, 0, root.enumerate(all)).filter(thread -> thread.getClass().getSimpleName().equals("CarrierThread")).toList();
+    threads =
+        Arrays.stream(all, 0, root.enumerate(all))
+            .filter(thread -> thread.getClass().getSimpleName().equals("CarrierThread"))
+            .toList();
   }
 
   /** The CPU time of each carrier, by thread ID. */
   Map<Long, Long> cpuNanos() {
-    return threads.stream().collect(Collectors.toMap(Thread::threadId, thread -> bean.getThreadCpuTime(thread.threadId())));
+    return threads.stream()
+        .collect(
+            Collectors.toMap(Thread::threadId, thread -> bean.getThreadCpuTime(thread.threadId())));
   }
 
-  /** The mounted virtual threads, by thread ID. The JVM reports a carrier as waiting for a lock that its virtual thread owns. */
+  /**
+   * The mounted virtual threads, by thread ID. The JVM reports a carrier as waiting for a lock that
+   * its virtual thread owns.
+   */
   Map<Long, Mount> mounts() {
     Map<Long, Mount> mounts = new HashMap<>();
-    for (ThreadInfo carrier : bean.getThreadInfo(threads.stream().mapToLong(Thread::threadId).toArray(), 0)) {
+    for (ThreadInfo carrier :
+        bean.getThreadInfo(threads.stream().mapToLong(Thread::threadId).toArray(), 0)) {
       if (carrier != null && carrier.getLockOwnerId() > 0) {
-        mounts.put(carrier.getLockOwnerId(), new Mount(carrier.getThreadId(), carrier.getLockOwnerId(), String.valueOf(carrier.getLockOwnerName())));
+        mounts.put(
+            carrier.getLockOwnerId(),
+            new Mount(
+                carrier.getThreadId(),
+                carrier.getLockOwnerId(),
+                String.valueOf(carrier.getLockOwnerName())));
       }
     }
     return mounts;
   }
 
   /**
-   * Makes the scheduler use its parallelism. A {@link ForkJoinPool} does not start a worker when its parallelism is raised, only when a
-   * task enters a queue that is empty or has to grow. So this submits the same empty task until a worker starts.
+   * Makes the scheduler use its parallelism. A {@link ForkJoinPool} does not start a worker when
+   * its parallelism is raised, only when a task enters a queue that is empty or has to grow. So
+   * this submits the same empty task until a worker starts.
    *
    * @param needed whether a virtual thread still waits for a carrier
    */
@@ -69,14 +90,17 @@ final class Carriers {
     if (active >= pool.getParallelism()) {
       return;
     }
-    // The submitting thread determines the queue. A new thread for each call avoids doubling the same queue again and again.
+    // The submitting thread determines the queue. A new thread for each call avoids doubling the
+    // same queue again and again.
     Thread.ofPlatform()
         .daemon()
         .name("raftoral-carriers-activate")
         .start(
             () -> {
               int allowed = MAX_QUEUED_TASKS - pool.getQueuedSubmissionCount();
-              for (int i = 0; i < allowed && pool.getActiveThreadCount() == active && needed.getAsBoolean(); i++) {
+              for (int i = 0;
+                  i < allowed && pool.getActiveThreadCount() == active && needed.getAsBoolean();
+                  i++) {
                 var _ = pool.externalSubmit(NO_OP);
               }
             })

@@ -1,9 +1,10 @@
 package io.raftoral.workflow.internal.engine.runtime;
 
 /**
- * Decides from periodic samples whether virtual threads are starved: a probe thread has waited for three seconds while long-running
- * threads held every carrier. A long queue of short tasks is overload, not starvation. Counting samples instead of time keeps a pause
- * of the whole process from counting. Not thread-safe.
+ * Decides from periodic samples whether virtual threads are starved: a probe thread has waited for
+ * three seconds while long-running threads held every carrier. A long queue of short tasks is
+ * overload, not starvation. Counting samples instead of time keeps a pause of the whole process
+ * from counting. Not thread-safe.
  */
 final class StarvationDetector {
   static final int SAMPLES_TO_STARVE = 30;
@@ -20,7 +21,8 @@ final class StarvationDetector {
    * Records a sample and returns whether virtual threads are starved.
    *
    * @param probeRan whether the latest probe thread has run
-   * @param allCarriersHeld whether every active carrier runs the same virtual thread as in the previous sample
+   * @param allCarriersHeld whether every active carrier runs the same virtual thread as in the
+   *     previous sample
    */
   boolean sample(boolean probeRan, boolean allCarriersHeld) {
     if (probeRan) {

@@ -51,7 +51,10 @@ public final class ThreadStacks {
   public static boolean isReadingState(StackTraceElement[] stack) {
     return Arrays.stream(stack)
         .anyMatch(
-            frame -> frame.getClassName().startsWith("io.raftoral.workflow.internal.engine.state.store."));
+            frame ->
+                frame
+                    .getClassName()
+                    .startsWith("io.raftoral.workflow.internal.engine.state.store."));
   }
 
   /** The innermost frame of application code. */

@@ -44,7 +44,8 @@ class CatchLintTest {
 
   private List<Diagnostic<? extends JavaFileObject>> diagnostics(String... more) {
     List<String> options =
-        new ArrayList<>(List.of("-processor", "io.raftoral.workflow.internal.lint.javac.WorkflowProcessor"));
+        new ArrayList<>(
+            List.of("-processor", "io.raftoral.workflow.internal.lint.javac.WorkflowProcessor"));
     options.addAll(List.of(more));
     return Programs.compile(directory, List.of(SHOP), options).stream()
         .filter(each -> each.getMessage(Locale.ROOT).startsWith("[value] catch ("))

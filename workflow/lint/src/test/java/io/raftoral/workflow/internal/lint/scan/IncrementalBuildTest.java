@@ -147,7 +147,8 @@ class IncrementalBuildTest {
       Path source = directory.resolve("shop/src/com/acme/shop/Checkout.java");
       JavaCompiler.CompilationTask task =
           compiler.getTask(output, files, null, options, null, files.getJavaFileObjects(source));
-      Class<?> processor = loader.loadClass("io.raftoral.workflow.internal.lint.javac.WorkflowProcessor");
+      Class<?> processor =
+          loader.loadClass("io.raftoral.workflow.internal.lint.javac.WorkflowProcessor");
       task.setProcessors(
           List.of(processor.asSubclass(Processor.class).getConstructor().newInstance()));
       assertThat(task.call()).isFalse();

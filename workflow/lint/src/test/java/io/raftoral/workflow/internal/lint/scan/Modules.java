@@ -56,7 +56,8 @@ final class Modules {
       arguments.addAll(
           List.of(
               "-d", classes(module).toString(), "-g", "-cp", path.toString(), "-implicit:none"));
-      arguments.addAll(List.of("-processor", "io.raftoral.workflow.internal.lint.javac.WorkflowProcessor"));
+      arguments.addAll(
+          List.of("-processor", "io.raftoral.workflow.internal.lint.javac.WorkflowProcessor"));
       Path sources = root.resolve(module + "/src");
       if (names.length == 0) {
         try (Stream<Path> all = Files.walk(sources)) {

@@ -2,7 +2,6 @@ package io.raftoral.workflow.internal.lint.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.analysis.PlainCode;
 import io.raftoral.workflow.internal.bytecode.ClassIndex;
 import io.raftoral.workflow.internal.support.ClassSource;
