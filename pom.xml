@@ -231,8 +231,7 @@
                   <exclude>**/target/**</exclude>
                   <exclude>**/node_modules/**</exclude>
                 </excludes>
-                <!-- 2.0 lays out lambdas differently, so upgrading reformats every checked file. -->
-                <googleJavaFormat><version>1.35.0</version></googleJavaFormat>
+                <googleJavaFormat><version>2.0.0</version></googleJavaFormat>
               </java>
             </configuration>
           </plugin>

@@ -81,24 +81,22 @@ final class Editions {
     ReplicatedVar<String> steps = context.replicated("steps", String.class, "");
     Duration pause = Duration.ofSeconds(order.pauseSeconds());
     try {
-      return context.saga(
-          saga -> {
-            saga.compensateWith(() -> note(steps, call(context, "release", 0, pause)));
-            note(steps, call(context, "reserve", 0, pause));
-            saga.compensateWith(() -> note(steps, refund(context, order.stop(), pause)));
-            note(steps, call(context, "charge", 0, pause));
-            note(steps, ship(context, order.stop(), pause));
-            return steps.get();
-          });
+      return context.saga(saga -> {
+        saga.compensateWith(() -> note(steps, call(context, "release", 0, pause)));
+        note(steps, call(context, "reserve", 0, pause));
+        saga.compensateWith(() -> note(steps, refund(context, order.stop(), pause)));
+        note(steps, call(context, "charge", 0, pause));
+        note(steps, ship(context, order.stop(), pause));
+        return steps.get();
+      });
     } finally {
-      context.shielded(
-          () -> {
-            if (order.stop() != Stop.WAIT && order.stop() != Stop.COMPENSATION_WAIT) {
-              context.receive("finish", String.class);
-            }
-            note(steps, call(context, "close", 0, pause));
-            return true;
-          });
+      context.shielded(() -> {
+        if (order.stop() != Stop.WAIT && order.stop() != Stop.COMPENSATION_WAIT) {
+          context.receive("finish", String.class);
+        }
+        note(steps, call(context, "close", 0, pause));
+        return true;
+      });
     }
   }
 

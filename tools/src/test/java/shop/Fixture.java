@@ -33,11 +33,10 @@ public final class Fixture {
   public static void main(String[] args) throws IOException, InterruptedException {
     // An open node would keep the process alive after a failure.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              thread.getThreadGroup().uncaughtException(thread, failure);
-              Runtime.getRuntime().halt(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          thread.getThreadGroup().uncaughtException(thread, failure);
+          Runtime.getRuntime().halt(1);
+        });
     Path directory = Path.of(args[1]);
     switch (args[0]) {
       case "leave" -> leave(directory);

@@ -247,29 +247,27 @@ public final class Kinds {
   /** Fails at the end, or is cancelled; both undo what was booked. */
   private static String trip(WorkflowContext context, Boolean fails) throws Exception {
     ReplicatedVar<String> undone = context.replicated("undone", String.class, "");
-    return context.saga(
-        saga -> {
-          for (String part : List.of("hotel", "flight")) {
-            saga.compensateWith(
-                () -> {
-                  String how =
-                      context
-                          .sideEffect("cancel-" + part, String.class, effect -> "no " + part)
-                          .withTimeout(LIMIT)
-                          .call();
-                  undone.update(before -> before + how + ";");
-                });
-            context
-                .sideEffect("book-" + part, String.class, effect -> part + " booked")
-                .withTimeout(LIMIT)
-                .call();
-          }
-          String word = finish(context);
-          if (fails) {
-            throw new IllegalStateException("no car");
-          }
-          return word;
+    return context.saga(saga -> {
+      for (String part : List.of("hotel", "flight")) {
+        saga.compensateWith(() -> {
+          String how =
+              context
+                  .sideEffect("cancel-" + part, String.class, effect -> "no " + part)
+                  .withTimeout(LIMIT)
+                  .call();
+          undone.update(before -> before + how + ";");
         });
+        context
+            .sideEffect("book-" + part, String.class, effect -> part + " booked")
+            .withTimeout(LIMIT)
+            .call();
+      }
+      String word = finish(context);
+      if (fails) {
+        throw new IllegalStateException("no car");
+      }
+      return word;
+    });
   }
 
   private static String branches(WorkflowContext context, Integer count) {

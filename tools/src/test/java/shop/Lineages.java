@@ -105,21 +105,16 @@ final class Lineages {
 
   private static String book(
       WorkflowContext context, String what, String confirmation, ReplicatedVar<String> undone) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(
-              () ->
-                  undone.set(
-                      context
-                          .sideEffect("undo", String.class, effect -> "no " + what)
-                          .withTimeout(Kinds.LIMIT)
-                          .call()));
-          String booked =
+    return context.saga(saga -> {
+      saga.compensateWith(() ->
+          undone.set(
               context
-                  .sideEffect("book", String.class, effect -> what)
+                  .sideEffect("undo", String.class, effect -> "no " + what)
                   .withTimeout(Kinds.LIMIT)
-                  .call();
-          return context.receive(confirmation, String.class) + booked;
-        });
+                  .call()));
+      String booked =
+          context.sideEffect("book", String.class, effect -> what).withTimeout(Kinds.LIMIT).call();
+      return context.receive(confirmation, String.class) + booked;
+    });
   }
 }

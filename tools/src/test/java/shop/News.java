@@ -184,21 +184,16 @@ final class News {
   /** Takes longer than it may, and is undone all the same. */
   private static String lateTrip(WorkflowContext context, Integer rooms) {
     ReplicatedVar<String> undone = context.replicated("undone", String.class, "");
-    return context.saga(
-        saga -> {
-          saga.compensateWith(
-              () ->
-                  undone.set(
-                      context
-                          .sideEffect("cancel", String.class, effect -> "no rooms")
-                          .withTimeout(Kinds.LIMIT)
-                          .call()));
-          context
-              .sideEffect("book", Integer.class, effect -> rooms)
-              .withTimeout(Kinds.LIMIT)
-              .call();
-          return finish(context);
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() ->
+          undone.set(
+              context
+                  .sideEffect("cancel", String.class, effect -> "no rooms")
+                  .withTimeout(Kinds.LIMIT)
+                  .call()));
+      context.sideEffect("book", Integer.class, effect -> rooms).withTimeout(Kinds.LIMIT).call();
+      return finish(context);
+    });
   }
 
   /** Some nodes had other code for a while. */

@@ -46,20 +46,19 @@ final class Operators {
     return Stream.concat(
             client.failingSteps().stream()
                 .filter(group -> group.workflowType().equals(REPAIRED.name()))
-                .map(
-                    group ->
-                        "failing "
-                            + group.workflowType()
-                            + " "
-                            + group.step()
-                            + " "
-                            + group.failureType()
-                            + " "
-                            + group.count()
-                            + " "
-                            + group.waiting()
-                            + " "
-                            + group.since()),
+                .map(group ->
+                    "failing "
+                        + group.workflowType()
+                        + " "
+                        + group.step()
+                        + " "
+                        + group.failureType()
+                        + " "
+                        + group.count()
+                        + " "
+                        + group.waiting()
+                        + " "
+                        + group.since()),
             client.pausedTypes().stream().map(type -> "paused " + type.type() + " " + type.since()))
         .toList();
   }

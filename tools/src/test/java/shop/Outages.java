@@ -97,22 +97,20 @@ final class Outages {
   /** A charge times out, and its refund fails. */
   private static String doubtful(WorkflowContext context, String unused) {
     try {
-      return context.saga(
-          saga -> {
-            saga.compensateWith(
-                () ->
-                    context
-                        .sideEffect("refund", String.class, Outages::fail)
-                        .withTimeout(Kinds.LIMIT)
-                        .withRetry(RetryPolicy.NONE)
-                        .call());
-            return context
-                .sideEffect("charge", String.class, Outages::hang)
-                .withTimeout(Duration.ofMillis(100))
+      return context.saga(saga -> {
+        saga.compensateWith(() ->
+            context
+                .sideEffect("refund", String.class, Outages::fail)
+                .withTimeout(Kinds.LIMIT)
                 .withRetry(RetryPolicy.NONE)
-                .withFinishOnCancel()
-                .call();
-          });
+                .call());
+        return context
+            .sideEffect("charge", String.class, Outages::hang)
+            .withTimeout(Duration.ofMillis(100))
+            .withRetry(RetryPolicy.NONE)
+            .withFinishOnCancel()
+            .call();
+      });
     } catch (RuntimeException failed) {
       return failed.getClass().getSimpleName() + " " + context.receive("finish", String.class);
     }

@@ -100,18 +100,17 @@ final class Queued {
    */
   static List<String> picture(RaftoralClient client) {
     return client.queues().list().stream()
-        .map(
-            queue ->
-                queue.name()
-                    + " "
-                    + queue.limits()
-                    + " "
-                    + queue.paused()
-                    + " "
-                    + queue.createdAt()
-                    + (queue.name().endsWith("bank")
-                        ? ""
-                        : " " + queue.running() + " " + queue.waiting()))
+        .map(queue ->
+            queue.name()
+                + " "
+                + queue.limits()
+                + " "
+                + queue.paused()
+                + " "
+                + queue.createdAt()
+                + (queue.name().endsWith("bank")
+                    ? ""
+                    : " " + queue.running() + " " + queue.waiting()))
         .toList();
   }
 

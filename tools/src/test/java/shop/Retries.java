@@ -89,17 +89,15 @@ final class Retries {
 
   /** Fails while its child is open, which cancels the child before the compensation runs. */
   private static String sagaWithChild(WorkflowContext context, String unused) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(
-              () ->
-                  context
-                      .sideEffect("undo", String.class, effect -> "undone")
-                      .withTimeout(Duration.ofMinutes(1))
-                      .call());
-          context.startChild(Kinds.PART, context.workflowId() + "-orphan", 1);
-          throw new IllegalStateException(context.receive("finish", String.class));
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() ->
+          context
+              .sideEffect("undo", String.class, effect -> "undone")
+              .withTimeout(Duration.ofMinutes(1))
+              .call());
+      context.startChild(Kinds.PART, context.workflowId() + "-orphan", 1);
+      throw new IllegalStateException(context.receive("finish", String.class));
+    });
   }
 
   /** A number without a declared type keeps its digits. */

@@ -19,14 +19,13 @@ public class Purchase {
   }
 
   public String run(String item) throws Exception {
-    return Workflow.saga(
-        saga -> {
-          saga.compensateWith(() -> status = refund());
-          String receipt = charge();
-          Workflow.receive("finish", String.class);
-          status = ship(item);
-          return receipt;
-        });
+    return Workflow.saga(saga -> {
+      saga.compensateWith(() -> status = refund());
+      String receipt = charge();
+      Workflow.receive("finish", String.class);
+      status = ship(item);
+      return receipt;
+    });
   }
 
   @SideEffect

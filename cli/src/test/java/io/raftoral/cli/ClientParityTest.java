@@ -90,19 +90,18 @@ class ClientParityTest {
         new RaftoralCli(Screen.plain(nowhere, nowhere), Map.of(), List.of()).commandLine();
     assertThat(rows())
         .filteredOn(row -> !isReason(row.command()))
-        .allSatisfy(
-            row -> {
-              CommandLine command = root;
-              for (String word : row.command().split(" ", -1)) {
-                if (word.startsWith("--")) {
-                  assertThat(command.getCommandSpec().optionsMap().keySet()).contains(word);
-                } else {
-                  assertThat(command.getSubcommands().keySet()).contains(word);
-                  command = Objects.requireNonNull(command.getSubcommands().get(word));
-                }
-              }
-              assertThat(command.getSubcommands()).isEmpty();
-            });
+        .allSatisfy(row -> {
+          CommandLine command = root;
+          for (String word : row.command().split(" ", -1)) {
+            if (word.startsWith("--")) {
+              assertThat(command.getCommandSpec().optionsMap().keySet()).contains(word);
+            } else {
+              assertThat(command.getSubcommands().keySet()).contains(word);
+              command = Objects.requireNonNull(command.getSubcommands().get(word));
+            }
+          }
+          assertThat(command.getSubcommands()).isEmpty();
+        });
   }
 
   @Test
@@ -113,23 +112,19 @@ class ClientParityTest {
     }
     assertThat(rows())
         .filteredOn(row -> !isReason(row.route()))
-        .allSatisfy(
-            row -> {
-              List<String> words = List.of(row.route().split(" "));
-              JsonNode route =
-                  api.path("paths")
-                      .path(words.get(1))
-                      .path(words.getFirst().toLowerCase(Locale.ROOT));
-              assertThat(route.isObject()).isTrue();
-              JsonNode body =
-                  resolve(api, route.path("requestBody")).at("/content/application~1json/schema");
-              Set<String> inputs =
-                  new HashSet<>(resolve(api, body).path("properties").propertyNames());
-              route
-                  .path("parameters")
-                  .forEach(each -> inputs.add(resolve(api, each).path("name").asString()));
-              assertThat(words.subList(2, words.size())).isSubsetOf(inputs);
-            });
+        .allSatisfy(row -> {
+          List<String> words = List.of(row.route().split(" "));
+          JsonNode route =
+              api.path("paths").path(words.get(1)).path(words.getFirst().toLowerCase(Locale.ROOT));
+          assertThat(route.isObject()).isTrue();
+          JsonNode body =
+              resolve(api, route.path("requestBody")).at("/content/application~1json/schema");
+          Set<String> inputs = new HashSet<>(resolve(api, body).path("properties").propertyNames());
+          route
+              .path("parameters")
+              .forEach(each -> inputs.add(resolve(api, each).path("name").asString()));
+          assertThat(words.subList(2, words.size())).isSubsetOf(inputs);
+        });
   }
 
   private static JsonNode resolve(JsonNode api, JsonNode node) {

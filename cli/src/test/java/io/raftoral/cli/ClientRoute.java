@@ -221,11 +221,10 @@ interface ClientRoute extends AutoCloseable {
 
     void commit(Runnable starts) {
       int failedBefore = transactions.failedStarts().size();
-      transactions.inTransaction(
-          _ -> {
-            starts.run();
-            return true;
-          });
+      transactions.inTransaction(_ -> {
+        starts.run();
+        return true;
+      });
       await()
           .pollInterval(Duration.ofMillis(5))
           .atMost(Duration.ofMinutes(1))
@@ -237,14 +236,13 @@ interface ClientRoute extends AutoCloseable {
     }
 
     private boolean isDrained() {
-      return transactions.inTransaction(
-          connection -> {
-            try (Statement query = connection.createStatement();
-                ResultSet waiting =
-                    query.executeQuery("SELECT 1 FROM raftoral_starts WHERE failed_ms IS NULL")) {
-              return !waiting.next();
-            }
-          });
+      return transactions.inTransaction(connection -> {
+        try (Statement query = connection.createStatement();
+            ResultSet waiting =
+                query.executeQuery("SELECT 1 FROM raftoral_starts WHERE failed_ms IS NULL")) {
+          return !waiting.next();
+        }
+      });
     }
 
     @Override

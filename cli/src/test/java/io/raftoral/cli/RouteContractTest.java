@@ -356,43 +356,37 @@ class RouteContractTest {
           route.start("account", existing, 0, StartOptions.DEFAULT);
           updates.add(new FutureTask<>(() -> route.update(existing, "addSlowly", "r", 1)));
           updates.add(
-              new FutureTask<>(
-                  () ->
-                      route.startAndUpdate(
-                          "account", fresh, StartOptions.DEFAULT, "addSlowly", 1)));
+              new FutureTask<>(() ->
+                  route.startAndUpdate("account", fresh, StartOptions.DEFAULT, "addSlowly", 1)));
         }
         updates.forEach(Thread::startVirtualThread);
         await()
             .atMost(PATIENCE)
-            .until(
-                () ->
-                    closing.client().stream(RunFilter.ALL)
-                            .filter(
-                                run ->
-                                    closing
-                                        .client()
-                                        .describe(run.workflowId())
-                                        .variables()
-                                        .containsValue("1"))
-                            .count()
-                        == updates.size());
+            .until(() ->
+                closing.client().stream(RunFilter.ALL)
+                        .filter(run ->
+                            closing
+                                .client()
+                                .describe(run.workflowId())
+                                .variables()
+                                .containsValue("1"))
+                        .count()
+                    == updates.size());
 
         closing.close();
       }
 
       // Applications catch this class at shutdown.
       assertThat(updates.subList(0, 2))
-          .allSatisfy(
-              update ->
-                  assertThatThrownBy(update::get)
-                      .cause()
-                      .isInstanceOf(NodeStoppedException.class)
-                      .hasCauseInstanceOf(RequestOutcomeUnknownException.class));
+          .allSatisfy(update ->
+              assertThatThrownBy(update::get)
+                  .cause()
+                  .isInstanceOf(NodeStoppedException.class)
+                  .hasCauseInstanceOf(RequestOutcomeUnknownException.class));
       assertThat(updates.subList(2, updates.size()))
-          .allSatisfy(
-              update ->
-                  assertThatThrownBy(update::get)
-                      .hasCauseInstanceOf(RequestOutcomeUnknownException.class));
+          .allSatisfy(update ->
+              assertThatThrownBy(update::get)
+                  .hasCauseInstanceOf(RequestOutcomeUnknownException.class));
       assertThatThrownBy(() -> embedded.update("w0", "add", "late", 1))
           .isInstanceOf(NodeStoppedException.class);
       assertThatThrownBy(() -> http.update("w0", "add", "late", 1))

@@ -39,14 +39,13 @@ class SchemaStyleTest {
     Stream<EnumDescriptor> nested =
         messages(file).flatMap(message -> message.getEnumTypes().stream());
     assertThat(Stream.concat(file.getEnumTypes().stream(), nested))
-        .allSatisfy(
-            type -> {
-              String prefix =
-                  type.getName().replaceAll("(?<=[a-z0-9])(?=[A-Z])", "_").toUpperCase(Locale.ROOT)
-                      + "_";
-              assertThat(type.getValues())
-                  .allMatch(value -> value.getName().startsWith(prefix), "begins with " + prefix);
-            });
+        .allSatisfy(type -> {
+          String prefix =
+              type.getName().replaceAll("(?<=[a-z0-9])(?=[A-Z])", "_").toUpperCase(Locale.ROOT)
+                  + "_";
+          assertThat(type.getValues())
+              .allMatch(value -> value.getName().startsWith(prefix), "begins with " + prefix);
+        });
   }
 
   @ParameterizedTest

@@ -142,11 +142,10 @@ public record RaftConfig(
 
   /** Returns a copy with the given election timeout and heartbeat interval, in ticks. */
   public RaftConfig withTicks(int election, int heartbeat) {
-    return with(
-        draft -> {
-          draft.electionTicks = election;
-          draft.heartbeatTicks = heartbeat;
-        });
+    return with(draft -> {
+      draft.electionTicks = election;
+      draft.heartbeatTicks = heartbeat;
+    });
   }
 
   /** Returns a copy for a state machine that has applied all entries up to {@code index}. */
@@ -174,11 +173,10 @@ public record RaftConfig(
 
   /** Returns a copy with the given limits on unacknowledged appends per follower. */
   public RaftConfig withMaxInFlight(int messages, long bytes) {
-    return with(
-        draft -> {
-          draft.maxInFlightMessages = messages;
-          draft.maxInFlightBytes = bytes;
-        });
+    return with(draft -> {
+      draft.maxInFlightMessages = messages;
+      draft.maxInFlightBytes = bytes;
+    });
   }
 
   /** Returns a copy with pre-vote enabled or disabled. */

@@ -48,11 +48,10 @@ public record Status(
    */
   public List<Peer> successors() {
     return peers.stream()
-        .filter(
-            peer ->
-                peer.node() != node
-                    && peer.recentlyActive()
-                    && confState.voters().contains(peer.node()))
+        .filter(peer ->
+            peer.node() != node
+                && peer.recentlyActive()
+                && confState.voters().contains(peer.node()))
         .sorted(
             Comparator.comparing((Peer peer) -> peer.replication() != Replication.REPLICATE)
                 .thenComparing(Comparator.comparingLong(Peer::match).reversed()))

@@ -189,11 +189,10 @@ class LeaderAndFollowerTest {
     node.raw().proposeConfChange(change(Kind.ADD_LEARNER, 4));
     node.handleReadys();
     assertThat(node.step(new Message.AppendAccepted(2, 1, 1, 2)))
-        .anyMatch(
-            m ->
-                m instanceof Message.AppendRequest append
-                    && append.to() == 4
-                    && !append.entries().isEmpty());
+        .anyMatch(m ->
+            m instanceof Message.AppendRequest append
+                && append.to() == 4
+                && !append.entries().isEmpty());
     assertThat(node.status().peers().get(3))
         .isEqualTo(new Status.Peer(4, Status.Replication.PROBE, 0, 2, true, true, 0, true, 0, 0));
   }

@@ -157,10 +157,8 @@ class LogScenariosTest {
   @Test
   void scenario39and41aLogThatLacksWhatWasAppliedOrCommittedIsRefused() {
     TestNode node = TestNode.follower(1, 1, 1);
-    assertThatThrownBy(
-            () ->
-                new RawNode(
-                    RaftConfig.defaults(1).withAppliedIndex(4), node.storage, new Random(1)))
+    assertThatThrownBy(() ->
+            new RawNode(RaftConfig.defaults(1).withAppliedIndex(4), node.storage, new Random(1)))
         .isInstanceOf(RaftInvariantViolation.class)
         .hasMessageContaining("node 1, term 1, index 4")
         .hasMessageContaining("the log ends at 3");
@@ -170,10 +168,8 @@ class LogScenariosTest {
         .hasMessageContaining("index 9");
     node.storage.hardState(new HardState(1, 0, 3));
     node.storage.compact(2);
-    assertThatThrownBy(
-            () ->
-                new RawNode(
-                    RaftConfig.defaults(1).withAppliedIndex(1), node.storage, new Random(1)))
+    assertThatThrownBy(() ->
+            new RawNode(RaftConfig.defaults(1).withAppliedIndex(1), node.storage, new Random(1)))
         .isInstanceOf(RaftInvariantViolation.class)
         .hasMessageContaining("compacted past the applied index");
   }

@@ -125,13 +125,12 @@ public final class ClusterLocator {
       var ignored =
           environment
               .fetch(addresses.get(address), linearizable, REQUEST_TIMEOUT)
-              .whenComplete(
-                  (info, failure) ->
-                      timer.schedule(
-                          0,
-                          failure == null
-                              ? () -> fetched(info, linearizable)
-                              : () -> failed(address, linearizable, failure)));
+              .whenComplete((info, failure) ->
+                  timer.schedule(
+                      0,
+                      failure == null
+                          ? () -> fetched(info, linearizable)
+                          : () -> failed(address, linearizable, failure)));
     }
 
     private void fetched(NodeIdentity.ClusterInfo info, boolean linearizable) {

@@ -62,15 +62,14 @@ public final class LearnerPromotion {
     var ignored =
         requestPromotion
             .get()
-            .whenComplete(
-                (rejection, failure) -> {
-                  if (failure != null) {
-                    log.warn("Node {} cannot request its promotion to voter", self.name(), failure);
-                    return;
-                  }
-                  rejection.ifPresent(
-                      reason -> log.info("Node {} is not a voter yet: {}", self.name(), reason));
-                  timer.schedule(INTERVAL_MS, this::start);
-                });
+            .whenComplete((rejection, failure) -> {
+              if (failure != null) {
+                log.warn("Node {} cannot request its promotion to voter", self.name(), failure);
+                return;
+              }
+              rejection.ifPresent(
+                  reason -> log.info("Node {} is not a voter yet: {}", self.name(), reason));
+              timer.schedule(INTERVAL_MS, this::start);
+            });
   }
 }

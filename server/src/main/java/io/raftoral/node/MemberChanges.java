@@ -155,10 +155,9 @@ public final class MemberChanges {
           Kind.BAD_REQUEST, "the cluster has " + MAX_MEMBERS + " nodes, which is the limit");
     }
     Roster.Node node =
-        existingMember.orElseGet(
-            () ->
-                new Roster.Node(
-                    roster.nextId(), name, address, voter ? Standing.VOTER : Standing.LEARNER));
+        existingMember.orElseGet(() ->
+            new Roster.Node(
+                roster.nextId(), name, address, voter ? Standing.VOTER : Standing.LEARNER));
     boolean becomesVoter = voter && node.standing() == Standing.LEARNER;
     if (becomesVoter) {
       requireNoStandby(node);
@@ -172,9 +171,8 @@ public final class MemberChanges {
     return (existingMember.isPresent() && !becomesVoter
             ? done()
             : commitRoster(roster.with(becomesVoter ? node.withStanding(Standing.VOTER) : node)))
-        .thenCompose(
-            rosterCommitted ->
-                isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));
+        .thenCompose(rosterCommitted ->
+            isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));
   }
 
   private CompletableFuture<@Nullable Void> moveMember(String name, long memberId, String address) {
@@ -270,37 +268,35 @@ public final class MemberChanges {
       return done();
     }
     return status()
-        .thenCompose(
-            status -> {
-              Status.Peer peer = peer(status, node.id());
-              if (peer == null
-                  || isUnresponsive(peer)
-                  // A new learner counts as active before its first response.
-                  || peer.match() == 0
-                  || status.lastIndex() - peer.match() > CAUGHT_UP_ENTRIES) {
-                throw refused(
-                    Kind.UNAVAILABLE,
-                    node.name()
-                        + " has not caught up: it has "
-                        + (peer == null ? 0 : peer.match())
-                        + " of "
-                        + status.lastIndex()
-                        + " entries"
-                        + (isUnresponsive(peer) ? " and is unresponsive; is it running?" : ""));
-              }
-              List<Long> voters = new ArrayList<>(state.configuration().voters());
-              voters.add(node.id());
-              return requireMajority(voters, Message.NOBODY, "with " + node.name());
-            })
+        .thenCompose(status -> {
+          Status.Peer peer = peer(status, node.id());
+          if (peer == null
+              || isUnresponsive(peer)
+              // A new learner counts as active before its first response.
+              || peer.match() == 0
+              || status.lastIndex() - peer.match() > CAUGHT_UP_ENTRIES) {
+            throw refused(
+                Kind.UNAVAILABLE,
+                node.name()
+                    + " has not caught up: it has "
+                    + (peer == null ? 0 : peer.match())
+                    + " of "
+                    + status.lastIndex()
+                    + " entries"
+                    + (isUnresponsive(peer) ? " and is unresponsive; is it running?" : ""));
+          }
+          List<Long> voters = new ArrayList<>(state.configuration().voters());
+          voters.add(node.id());
+          return requireMajority(voters, Message.NOBODY, "with " + node.name());
+        })
         .thenCompose(safe -> configure(ConfChange.Kind.ADD_VOTER, node))
-        .thenCompose(
-            voting -> {
-              Roster roster = roster();
-              Roster.Node current = roster.node(node.id()).orElse(node);
-              return current.standing() == Standing.LEARNER
-                  ? commitRoster(roster.with(current.withStanding(Standing.VOTER)))
-                  : done();
-            });
+        .thenCompose(voting -> {
+          Roster roster = roster();
+          Roster.Node current = roster.node(node.id()).orElse(node);
+          return current.standing() == Standing.LEARNER
+              ? commitRoster(roster.with(current.withStanding(Standing.VOTER)))
+              : done();
+        });
   }
 
   private CompletableFuture<@Nullable Void> removeMember(String name, long memberId) {
@@ -314,16 +310,15 @@ public final class MemberChanges {
     }
     return requireMajorityWithout(node)
         .thenCompose(safe -> status())
-        .thenCompose(
-            status -> {
-              if (node.id() == members.self().id()) {
-                handOver(status);
-                throw refused(
-                    Kind.NO_LEADER,
-                    name + " is the leader, and must transfer leadership before it is removed");
-              }
-              return configure(ConfChange.Kind.REMOVE, node);
-            })
+        .thenCompose(status -> {
+          if (node.id() == members.self().id()) {
+            handOver(status);
+            throw refused(
+                Kind.NO_LEADER,
+                name + " is the leader, and must transfer leadership before it is removed");
+          }
+          return configure(ConfChange.Kind.REMOVE, node);
+        })
         .thenCompose(gone -> markRemoved(node));
   }
 
@@ -363,36 +358,35 @@ public final class MemberChanges {
   private CompletableFuture<@Nullable Void> awaitMajority(
       List<Long> voters, long excluded, String changeDescription, long index, long untilNs) {
     return status()
-        .thenCompose(
-            status -> {
-              if (status.role() != RoleName.LEADER) {
-                throw refused(Kind.NO_LEADER, members.self().name() + " is no longer the leader");
-              }
-              List<Long> unresponsiveVoters =
-                  voters.stream()
-                      .filter(voter -> voter == excluded || !hasReplicated(status, voter, index))
-                      .toList();
-              if (voters.size() - unresponsiveVoters.size() > voters.size() / 2) {
-                return done();
-              }
-              if (timer.nanoTime() - untilNs > 0) {
-                // Not retryable, because an operator has to start the missing nodes.
-                throw refused(
-                    Kind.BAD_REQUEST,
-                    changeDescription
-                        + " there would be no majority, because "
-                        + unresponsiveVoters.stream().map(members::nameOf).toList()
-                        + " of the "
-                        + voters.size()
-                        + (excluded == Message.NOBODY
-                            ? " resulting voters are unresponsive: start them, or remove them first"
-                            : " voters would be unreachable: restart the members with the new address in their address overrides first"));
-              }
-              CompletableFuture<Boolean> paused = new CompletableFuture<>();
-              timer.schedule(POLL_MS, () -> paused.complete(true));
-              return paused.thenCompose(
-                  later -> awaitMajority(voters, excluded, changeDescription, index, untilNs));
-            });
+        .thenCompose(status -> {
+          if (status.role() != RoleName.LEADER) {
+            throw refused(Kind.NO_LEADER, members.self().name() + " is no longer the leader");
+          }
+          List<Long> unresponsiveVoters =
+              voters.stream()
+                  .filter(voter -> voter == excluded || !hasReplicated(status, voter, index))
+                  .toList();
+          if (voters.size() - unresponsiveVoters.size() > voters.size() / 2) {
+            return done();
+          }
+          if (timer.nanoTime() - untilNs > 0) {
+            // Not retryable, because an operator has to start the missing nodes.
+            throw refused(
+                Kind.BAD_REQUEST,
+                changeDescription
+                    + " there would be no majority, because "
+                    + unresponsiveVoters.stream().map(members::nameOf).toList()
+                    + " of the "
+                    + voters.size()
+                    + (excluded == Message.NOBODY
+                        ? " resulting voters are unresponsive: start them, or remove them first"
+                        : " voters would be unreachable: restart the members with the new address in their address overrides first"));
+          }
+          CompletableFuture<Boolean> paused = new CompletableFuture<>();
+          timer.schedule(POLL_MS, () -> paused.complete(true));
+          return paused.thenCompose(
+              later -> awaitMajority(voters, excluded, changeDescription, index, untilNs));
+        });
   }
 
   private static boolean hasReplicated(Status status, long voter, long index) {
@@ -419,14 +413,12 @@ public final class MemberChanges {
 
   private CompletableFuture<@Nullable Void> commitRoster(Roster next) {
     return proposeAndAwaitApply(listener -> group.propose(state.rosterCommand(next), listener))
-        .thenCompose(
-            applied -> {
-              if (!state.roster().equals(next)) {
-                throw refused(
-                    Kind.UNAVAILABLE, "a concurrent membership change was committed first");
-              }
-              return done();
-            });
+        .thenCompose(applied -> {
+          if (!state.roster().equals(next)) {
+            throw refused(Kind.UNAVAILABLE, "a concurrent membership change was committed first");
+          }
+          return done();
+        });
   }
 
   private CompletableFuture<@Nullable Void> configure(ConfChange.Kind kind, Roster.Node node) {
@@ -435,22 +427,21 @@ public final class MemberChanges {
     }
     return proposeAndAwaitApply(
             listener -> group.proposeChange(ConfChange.simple(kind, node.id()), listener))
-        .thenCompose(
-            applied -> {
-              ConfState now = state.configuration();
-              boolean tookEffect =
-                  switch (kind) {
-                    case ADD_VOTER -> now.voters().contains(node.id());
-                    case ADD_LEARNER -> now.learners().contains(node.id());
-                    case REMOVE -> !isMember(node.id());
-                  };
-              if (!tookEffect) {
-                throw refused(
-                    Kind.UNAVAILABLE,
-                    "the membership change for " + node.name() + " was lost in a leader change");
-              }
-              return done();
-            });
+        .thenCompose(applied -> {
+          ConfState now = state.configuration();
+          boolean tookEffect =
+              switch (kind) {
+                case ADD_VOTER -> now.voters().contains(node.id());
+                case ADD_LEARNER -> now.learners().contains(node.id());
+                case REMOVE -> !isMember(node.id());
+              };
+          if (!tookEffect) {
+            throw refused(
+                Kind.UNAVAILABLE,
+                "the membership change for " + node.name() + " was lost in a leader change");
+          }
+          return done();
+        });
   }
 
   /**
@@ -547,14 +538,13 @@ public final class MemberChanges {
   private Roster.Node member(String name) {
     return roster()
         .member(name)
-        .orElseThrow(
-            () ->
-                refused(
-                    Kind.BAD_REQUEST,
-                    "no node is named "
-                        + name
-                        + "; the members are "
-                        + roster().members().stream().map(Roster.Node::name).toList()));
+        .orElseThrow(() ->
+            refused(
+                Kind.BAD_REQUEST,
+                "no node is named "
+                    + name
+                    + "; the members are "
+                    + roster().members().stream().map(Roster.Node::name).toList()));
   }
 
   private static CompletableFuture<@Nullable Void> done() {

@@ -81,18 +81,13 @@ public class MemberTable {
     return new Roster(
         from.revision(),
         from.nodes().stream()
-            .map(
-                node -> {
-                  NetworkAddress configured = configuredAddress(node);
-                  return configured == null
-                      ? node
-                      : new Roster.Node(
-                          node.id(),
-                          node.name(),
-                          configured.toString(),
-                          node.standing(),
-                          node.moved());
-                })
+            .map(node -> {
+              NetworkAddress configured = configuredAddress(node);
+              return configured == null
+                  ? node
+                  : new Roster.Node(
+                      node.id(), node.name(), configured.toString(), node.standing(), node.moved());
+            })
             .toList());
   }
 

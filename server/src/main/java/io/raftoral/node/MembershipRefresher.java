@@ -84,17 +84,16 @@ public final class MembershipRefresher {
     }
     var ignored =
         node.fetchRoster(others.get(polls++ % others.size()).id(), REQUEST_TIMEOUT_MS)
-            .whenComplete(
-                (info, failure) -> {
-                  // A node that was not restored with the others has the roster of another cluster.
-                  if (failure == null && info.origin().equals(members.origin())) {
-                    // Responses arrive on an I/O thread, which must not wait for the transport's
-                    // lock.
-                    timer.schedule(0, () -> fetched(info.roster()));
-                  } else {
-                    start();
-                  }
-                });
+            .whenComplete((info, failure) -> {
+              // A node that was not restored with the others has the roster of another cluster.
+              if (failure == null && info.origin().equals(members.origin())) {
+                // Responses arrive on an I/O thread, which must not wait for the transport's
+                // lock.
+                timer.schedule(0, () -> fetched(info.roster()));
+              } else {
+                start();
+              }
+            });
   }
 
   private void fetched(Roster roster) {

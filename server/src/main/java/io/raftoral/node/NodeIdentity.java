@@ -59,12 +59,11 @@ public record NodeIdentity(Identity identity, Supplier<Roster> roster) {
     SortedMap<String, Long> ids = new TreeMap<>();
     List<Roster.Node> nodes = new ArrayList<>();
     new TreeMap<>(peers)
-        .forEach(
-            (peer, address) -> {
-              long id = ids.size() + 1L;
-              ids.put(peer, id);
-              nodes.add(new Roster.Node(id, peer, address.toString(), Roster.Standing.VOTER));
-            });
+        .forEach((peer, address) -> {
+          long id = ids.size() + 1L;
+          ids.put(peer, id);
+          nodes.add(new Roster.Node(id, peer, address.toString(), Roster.Standing.VOTER));
+        });
     Roster initial = new Roster(0, nodes);
     return new NodeIdentity(
         new Identity(cluster, name, initial.member(name).orElseThrow().id(), ids), () -> initial);

@@ -40,12 +40,11 @@ public final class TransferMonitor {
 
   private String describeFailures(TransferStatus status) {
     return status.failures().entrySet().stream()
-        .map(
-            failure ->
-                "the snapshot transfer to "
-                    + members.nameOf(failure.getKey())
-                    + " was abandoned because "
-                    + failure.getValue())
+        .map(failure ->
+            "the snapshot transfer to "
+                + members.nameOf(failure.getKey())
+                + " was abandoned because "
+                + failure.getValue())
         .collect(Collectors.joining("; "));
   }
 

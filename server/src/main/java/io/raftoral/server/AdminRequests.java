@@ -241,10 +241,9 @@ final class AdminRequests {
         && members
             .roster()
             .member(request.getName())
-            .filter(
-                node ->
-                    node.id() != members.self().id()
-                        && state.configuration().voters().contains(node.id()))
+            .filter(node ->
+                node.id() != members.self().id()
+                    && state.configuration().voters().contains(node.id()))
             .isPresent()) {
       return transferLeadership(request.getName());
     }
@@ -284,22 +283,21 @@ final class AdminRequests {
     }
     CompletableFuture<Status> status = new CompletableFuture<>();
     group.status(status::complete);
-    return status.thenApply(
-        raft -> {
-          if (raft.leader() == target) {
-            return PeerClient.response(ServerProto.PeerResponse.Code.CODE_OK, "");
-          }
-          // The leader rejects commands during a transfer, so it does not start one that cannot
-          // finish.
-          if (MemberChanges.successors(raft).noneMatch(peer -> peer.node() == target)) {
-            return PeerClient.response(
-                ServerProto.PeerResponse.Code.CODE_NO_LEADER,
-                name + " is unresponsive or has not caught up");
-          }
-          state.transferLeadership(target);
-          return PeerClient.response(
-              ServerProto.PeerResponse.Code.CODE_IN_PROGRESS, name + " has not been elected yet");
-        });
+    return status.thenApply(raft -> {
+      if (raft.leader() == target) {
+        return PeerClient.response(ServerProto.PeerResponse.Code.CODE_OK, "");
+      }
+      // The leader rejects commands during a transfer, so it does not start one that cannot
+      // finish.
+      if (MemberChanges.successors(raft).noneMatch(peer -> peer.node() == target)) {
+        return PeerClient.response(
+            ServerProto.PeerResponse.Code.CODE_NO_LEADER,
+            name + " is unresponsive or has not caught up");
+      }
+      state.transferLeadership(target);
+      return PeerClient.response(
+          ServerProto.PeerResponse.Code.CODE_IN_PROGRESS, name + " has not been elected yet");
+    });
   }
 
   private static CompletableFuture<ServerProto.PeerResponse> ok(

@@ -97,13 +97,12 @@ final class CallbackDispatcher {
     }
     CompletableFuture<T> target = new CompletableFuture<>();
     var ignored =
-        source.whenComplete(
-            (value, failure) ->
-                add(
-                    failure == null
-                        ? () -> target.complete(value)
-                        : () -> target.completeExceptionally(failure),
-                    COMPLETION_BYTES + (value instanceof byte[] result ? result.length : 0)));
+        source.whenComplete((value, failure) ->
+            add(
+                failure == null
+                    ? () -> target.complete(value)
+                    : () -> target.completeExceptionally(failure),
+                COMPLETION_BYTES + (value instanceof byte[] result ? result.length : 0)));
     return target;
   }
 

@@ -78,9 +78,8 @@ public final class ClientQueue {
     boolean isRunning(ServerProto.ProbeResult status) {
       return status.hasRunningQueryHash()
           && queries.stream()
-              .anyMatch(
-                  query ->
-                      Arrays.hashCode(query.payload.toByteArray()) == status.getRunningQueryHash());
+              .anyMatch(query ->
+                  Arrays.hashCode(query.payload.toByteArray()) == status.getRunningQueryHash());
     }
   }
 

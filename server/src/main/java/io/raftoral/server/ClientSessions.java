@@ -161,13 +161,12 @@ final class ClientSessions {
 
   List<ServerProto.StoredClientSession> encode() {
     return sessions.entrySet().stream()
-        .map(
-            each ->
-                ServerProto.StoredClientSession.newBuilder()
-                    .setId(each.getKey())
-                    .setLastSequence(each.getValue().lastSequence)
-                    .addAllResults(each.getValue().results)
-                    .build())
+        .map(each ->
+            ServerProto.StoredClientSession.newBuilder()
+                .setId(each.getKey())
+                .setLastSequence(each.getValue().lastSequence)
+                .addAllResults(each.getValue().results)
+                .build())
         .toList();
   }
 }

@@ -82,16 +82,14 @@ final class Deduplication {
 
   List<ServerProto.Session> encode() {
     List<ServerProto.Session> encoded = new ArrayList<>();
-    sessions.forEach(
-        (node, ofNode) ->
-            ofNode.forEach(
-                session ->
-                    encoded.add(
-                        ServerProto.Session.newBuilder()
-                            .setNode(node)
-                            .setId(session.id)
-                            .setLastSequence(session.lastSequence)
-                            .build())));
+    sessions.forEach((node, ofNode) ->
+        ofNode.forEach(session ->
+            encoded.add(
+                ServerProto.Session.newBuilder()
+                    .setNode(node)
+                    .setId(session.id)
+                    .setLastSequence(session.lastSequence)
+                    .build())));
     return encoded;
   }
 }

@@ -88,39 +88,36 @@ record PeerRequestHandler(
   private CompletableFuture<ServerProto.PeerResponse> getStatus() {
     CompletableFuture<Status> status = new CompletableFuture<>();
     replica.group.status(status::complete);
-    return status.thenApply(
-        raft ->
-            ServerProto.PeerResponse.newBuilder()
-                .setCode(ServerProto.PeerResponse.Code.CODE_OK)
-                .setStatus(
-                    ServerProto.ServerStatus.newBuilder()
-                        .setCluster(identity.cluster())
-                        .setName(identity.node())
-                        .setRole(ClusterMember.displayedRole(raft))
-                        .setTerm(raft.term())
-                        .setLeader(Objects.requireNonNullElse(members.nameOf(raft.leader()), ""))
-                        .setCommitIndex(raft.commit())
-                        .setAppliedIndex(raft.applied())
-                        .setRoster(members.roster().encode())
-                        .addAllWarnings(members.warnings()))
-                .build());
+    return status.thenApply(raft ->
+        ServerProto.PeerResponse.newBuilder()
+            .setCode(ServerProto.PeerResponse.Code.CODE_OK)
+            .setStatus(
+                ServerProto.ServerStatus.newBuilder()
+                    .setCluster(identity.cluster())
+                    .setName(identity.node())
+                    .setRole(ClusterMember.displayedRole(raft))
+                    .setTerm(raft.term())
+                    .setLeader(Objects.requireNonNullElse(members.nameOf(raft.leader()), ""))
+                    .setCommitIndex(raft.commit())
+                    .setAppliedIndex(raft.applied())
+                    .setRoster(members.roster().encode())
+                    .addAllWarnings(members.warnings()))
+            .build());
   }
 
   private CompletableFuture<ServerProto.PeerResponse> getMembers(boolean linearizable) {
     return (linearizable ? reads.barrier() : CompletableFuture.completedFuture(new byte[0]))
-        .handle(
-            (caughtUp, failure) ->
-                failure != null
-                    ? PeerClient.response(
-                        ServerProto.PeerResponse.Code.CODE_NO_LEADER,
-                        String.valueOf(failure.getMessage()))
-                    : ServerProto.PeerResponse.newBuilder()
-                        .setCode(ServerProto.PeerResponse.Code.CODE_OK)
-                        .setRoster(
-                            (linearizable ? admin.confirmedRoster() : members.roster()).encode())
-                        .putAllInitialMembers(identity.initialMembers())
-                        .setOrigin(identity.origin())
-                        .build());
+        .handle((caughtUp, failure) ->
+            failure != null
+                ? PeerClient.response(
+                    ServerProto.PeerResponse.Code.CODE_NO_LEADER,
+                    String.valueOf(failure.getMessage()))
+                : ServerProto.PeerResponse.newBuilder()
+                    .setCode(ServerProto.PeerResponse.Code.CODE_OK)
+                    .setRoster((linearizable ? admin.confirmedRoster() : members.roster()).encode())
+                    .putAllInitialMembers(identity.initialMembers())
+                    .setOrigin(identity.origin())
+                    .build());
   }
 
   private CompletableFuture<ServerProto.PeerResponse> propose(ServerProto.Propose request) {

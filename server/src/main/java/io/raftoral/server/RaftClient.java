@@ -144,12 +144,11 @@ public final class RaftClient implements AutoCloseable {
     }
 
     private void closeAllBut(List<String> addresses) {
-      channels.forEach(
-          (address, channel) -> {
-            if (!addresses.contains(address) && channels.remove(address, channel)) {
-              channel.close();
-            }
-          });
+      channels.forEach((address, channel) -> {
+        if (!addresses.contains(address) && channels.remove(address, channel)) {
+          channel.close();
+        }
+      });
     }
 
     void close() {

@@ -420,14 +420,13 @@ final class ServerProcess implements ReplicaHost {
 
   private void notifyListener(Runnable event) {
     try {
-      events.execute(
-          () -> {
-            try {
-              event.run();
-            } catch (RuntimeException e) {
-              log.warn("{} threw an exception, which is ignored", listener.getClass().getName(), e);
-            }
-          });
+      events.execute(() -> {
+        try {
+          event.run();
+        } catch (RuntimeException e) {
+          log.warn("{} threw an exception, which is ignored", listener.getClass().getName(), e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       log.warn("{} is blocked and misses an event", listener.getClass().getName());
     }

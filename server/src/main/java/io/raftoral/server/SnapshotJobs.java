@@ -46,11 +46,8 @@ final class SnapshotJobs {
     CompletableFuture<@Nullable Void> stored = new CompletableFuture<>();
     var ignored =
         enqueue(false)
-            .handle(
-                (written, failure) ->
-                    failure == null
-                        ? stored.complete(null)
-                        : stored.completeExceptionally(failure));
+            .handle((written, failure) ->
+                failure == null ? stored.complete(null) : stored.completeExceptionally(failure));
     return stored;
   }
 

@@ -152,15 +152,14 @@ final class SnapshotScheduler {
   private void export(Consumer<StateMachine.SnapshotView> opened, int earlierFailures) {
     var ignored =
         jobs.export()
-            .whenComplete(
-                (written, failure) -> {
-                  if (failure == null) {
-                    opened.accept(written);
-                  } else {
-                    int failures = earlierFailures + 1;
-                    exportFailedAgain.set(failures >= REPEATED_FAILURES);
-                    timer.schedule(retryDelayMs(failures), () -> export(opened, failures));
-                  }
-                });
+            .whenComplete((written, failure) -> {
+              if (failure == null) {
+                opened.accept(written);
+              } else {
+                int failures = earlierFailures + 1;
+                exportFailedAgain.set(failures >= REPEATED_FAILURES);
+                timer.schedule(retryDelayMs(failures), () -> export(opened, failures));
+              }
+            });
   }
 }

@@ -84,12 +84,11 @@ final class StallDetector {
       MemberChanges.successors(raft)
           .filter(peer -> isHealthy(probes.get(peer.node()), raft))
           .findFirst()
-          .ifPresent(
-              peer -> {
-                // Pause between attempts: the leader rejects commands during a transfer.
-                transferPauseMs = 2 * electionTimeoutMs;
-                group.transferLeadership(peer.node(), raft.term());
-              });
+          .ifPresent(peer -> {
+            // Pause between attempts: the leader rejects commands during a transfer.
+            transferPauseMs = 2 * electionTimeoutMs;
+            group.transferLeadership(peer.node(), raft.term());
+          });
     }
   }
 
@@ -106,13 +105,12 @@ final class StallDetector {
     MemberChanges.successors(raft)
         .filter(peer -> peer.match() >= compacted && canWriteSnapshot(probes.get(peer.node())))
         .findFirst()
-        .ifPresent(
-            peer -> {
-              log.warn(
-                  "Server {} cannot write the snapshot that a follower needs, and transfers its leadership",
-                  name);
-              group.transferLeadership(peer.node(), raft.term());
-            });
+        .ifPresent(peer -> {
+          log.warn(
+              "Server {} cannot write the snapshot that a follower needs, and transfers its leadership",
+              name);
+          group.transferLeadership(peer.node(), raft.term());
+        });
   }
 
   private static boolean canWriteSnapshot(PeerProbes.ProbedPeer peer) {

@@ -577,11 +577,10 @@ final class StateMachineAdapter implements StateMachine {
     }
     if (concurrent.isEmpty()) {
       var ignored =
-          pending.write(
-              () -> {
-                progress.incrementAndGet();
-                snapshotProgress.incrementAndGet();
-              });
+          pending.write(() -> {
+            progress.incrementAndGet();
+            snapshotProgress.incrementAndGet();
+          });
     }
     return pending;
   }

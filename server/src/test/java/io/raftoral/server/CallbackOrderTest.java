@@ -40,12 +40,11 @@ class CallbackOrderTest {
         callbacks.add(
             server
                 .submit(new byte[1])
-                .thenRun(
-                    () -> {
-                      outOfTurn.addAndGet(finished.get() == number ? 0 : 1);
-                      compute();
-                      finished.incrementAndGet();
-                    }));
+                .thenRun(() -> {
+                  outOfTurn.addAndGet(finished.get() == number ? 0 : 1);
+                  compute();
+                  finished.incrementAndGet();
+                }));
       }
       registered.complete(true);
       callbacks.forEach(CompletableFuture::join);

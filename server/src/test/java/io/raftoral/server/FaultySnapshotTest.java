@@ -103,22 +103,21 @@ class FaultySnapshotTest {
             RaftClient.builder(servers.address("n1"))
                 .requestTimeout(Duration.ofMinutes(1))
                 .build()) {
-      servers.startAll(
-          builder ->
-              builder
-                  .acceptClients()
-                  .stateMachine(
-                      new Journal() {
-                        @Override
-                        public void writeSnapshot(OutputStream out) {
-                          release.join();
-                        }
+      servers.startAll(builder ->
+          builder
+              .acceptClients()
+              .stateMachine(
+                  new Journal() {
+                    @Override
+                    public void writeSnapshot(OutputStream out) {
+                      release.join();
+                    }
 
-                        @Override
-                        public Optional<SnapshotWriter> captureSnapshot() {
-                          return concurrent ? Optional.of(this::writeSnapshot) : Optional.empty();
-                        }
-                      }));
+                    @Override
+                    public Optional<SnapshotWriter> captureSnapshot() {
+                      return concurrent ? Optional.of(this::writeSnapshot) : Optional.empty();
+                    }
+                  }));
       client.submit(bytes("a")).join();
       RaftServer hung = servers.get(servers.leader());
       MeterRegistry registry = new SimpleMeterRegistry();

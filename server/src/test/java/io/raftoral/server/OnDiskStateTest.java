@@ -217,13 +217,12 @@ class OnDiskStateTest {
           .hasMessageContaining("but now has 0");
       assertThatThrownBy(() -> start(servers, "n1", new Journal()))
           .hasMessageContaining("but now has 0");
-      assertThatThrownBy(
-              () ->
-                  servers
-                      .builder("n1")
-                      .stateMachine(counter("n1"))
-                      .dataDir(root.resolve("empty"))
-                      .start())
+      assertThatThrownBy(() ->
+              servers
+                  .builder("n1")
+                  .stateMachine(counter("n1"))
+                  .dataDir(root.resolve("empty"))
+                  .start())
           .hasMessageContaining("no record of it");
 
       FileCounter foreign = counter("n1");
@@ -266,10 +265,9 @@ class OnDiskStateTest {
       Files.createDirectory(machine.file);
       assertThat(failure(server.snapshot())).isInstanceOf(NotAppliedException.class);
       eventually()
-          .until(
-              () ->
-                  servers.events.stream()
-                      .anyMatch(event -> event.matches("n1 failed: .*flush failed.*")));
+          .until(() ->
+              servers.events.stream()
+                  .anyMatch(event -> event.matches("n1 failed: .*flush failed.*")));
     }
   }
 }

@@ -69,10 +69,9 @@ class RaftServerTest {
       snapshots.reachIn(SnapshotJobs.class);
       servers.start("n2");
       eventually()
-          .until(
-              () ->
-                  !server.status().running()
-                      || servers.events.stream().anyMatch(event -> event.startsWith("n1 sees")));
+          .until(() ->
+              !server.status().running()
+                  || servers.events.stream().anyMatch(event -> event.startsWith("n1 sees")));
 
       server.submit(bytes("a")).join();
       server.snapshot().join();
@@ -100,13 +99,10 @@ class RaftServerTest {
           .isInstanceOf(UnknownOutcomeException.class)
           .hasMessageContaining("boom");
       eventually()
-          .until(
-              () ->
-                  servers.events.stream()
-                      .anyMatch(
-                          event ->
-                              event.matches(
-                                  "n1 failed: .*apply threw .*boom for log entry \\d.*")));
+          .until(() ->
+              servers.events.stream()
+                  .anyMatch(event ->
+                      event.matches("n1 failed: .*apply threw .*boom for log entry \\d.*")));
       assertThat(server.status().running()).isFalse();
       assertNotApplied(server.read(new byte[0]), Reason.STOPPED, "boom");
 

@@ -50,10 +50,8 @@ class ServerBackupTest {
       restored.get("n3").close();
       restored.start("n3", builder -> builder.dataDir(root.resolve("empty")));
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(restored.events)
-                      .anyMatch(event -> event.contains("start it with join")));
+          .untilAsserted(() ->
+              assertThat(restored.events).anyMatch(event -> event.contains("start it with join")));
       try (RaftServer rejoined =
           RaftServer.builder("n3")
               .listen(restored.address("n3"))

@@ -63,11 +63,9 @@ class ServerBootstrapTest {
 
   private static void awaitFailure(TestServers servers, String name, String reason) {
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(servers.events)
-                    .anyMatch(
-                        event -> event.startsWith(name + " failed") && event.contains(reason)));
+        .untilAsserted(() ->
+            assertThat(servers.events)
+                .anyMatch(event -> event.startsWith(name + " failed") && event.contains(reason)));
   }
 
   /**
@@ -207,12 +205,11 @@ class ServerBootstrapTest {
       Roster removed =
           roster.with(roster.member("n3").orElseThrow().withStanding(Roster.Standing.REMOVED));
       eventually()
-          .until(
-              () -> {
-                ServerReplica leader = servers.get(servers.leader()).process.replica;
-                leader.group.propose(LogCommand.encode(removed), Group.ProposalListener.IGNORE);
-                return first.process.replica.state.roster().equals(removed);
-              });
+          .until(() -> {
+            ServerReplica leader = servers.get(servers.leader()).process.replica;
+            leader.group.propose(LogCommand.encode(removed), Group.ProposalListener.IGNORE);
+            return first.process.replica.state.roster().equals(removed);
+          });
       assertThat(first.status().voters()).containsExactly("n1", "n2", "n3");
 
       first.removeMember("n3").join();
@@ -235,11 +232,9 @@ class ServerBootstrapTest {
           names.stream()
               .map(name -> name + "=" + servers.address("new " + name))
               .collect(Collectors.joining(","));
-      names.forEach(
-          name ->
-              servers.start(
-                  name,
-                  builder -> builder.listen(servers.address("new " + name)).addresses(moved)));
+      names.forEach(name ->
+          servers.start(
+              name, builder -> builder.listen(servers.address("new " + name)).addresses(moved)));
       names.forEach(
           name -> servers.get("n2").updateAddress(name, servers.address("new " + name)).join());
       assertNotApplied(
@@ -273,10 +268,8 @@ class ServerBootstrapTest {
       grow(servers, "n0");
       List.of("n0", "n1").forEach(name -> servers.get(name).close());
       String peers = "n0=" + servers.address("n0") + ",n1=" + servers.address("n1");
-      assertThatThrownBy(
-              () ->
-                  servers.start(
-                      "n1", builder -> builder.peers(peers + ",n2=" + servers.address("n2"))))
+      assertThatThrownBy(() ->
+              servers.start("n1", builder -> builder.peers(peers + ",n2=" + servers.address("n2"))))
           .hasMessageContaining("Keep this directory");
       List.of("n0", "n1")
           .forEach(name -> servers.start(name, builder -> builder.join().peers(peers)));
@@ -325,10 +318,9 @@ class ServerBootstrapTest {
       }
 
       eventually()
-          .until(
-              () ->
-                  servers.events.stream()
-                      .anyMatch(event -> event.matches(emptied + " (failed|removed)(?s).*")));
+          .until(() ->
+              servers.events.stream()
+                  .anyMatch(event -> event.matches(emptied + " (failed|removed)(?s).*")));
       assertThat(servers.events)
           .filteredOn(event -> !event.contains("sees leader"))
           .singleElement()

@@ -96,19 +96,17 @@ class ServerCloseTest {
 
       Thread closer =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    server.close();
-                    calls.add("closed");
-                  });
+              .start(() -> {
+                server.close();
+                calls.add("closed");
+              });
       eventually().until(() -> !closer.isAlive() || isWaitingForWorkers("closing"));
       Thread secondCloser =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    server.close();
-                    calls.add("closed");
-                  });
+              .start(() -> {
+                server.close();
+                calls.add("closed");
+              });
       eventually()
           .until(() -> !secondCloser.isAlive() || secondCloser.getState() == Thread.State.WAITING);
       release.complete(true);

@@ -46,13 +46,12 @@ class ServerClusterTest {
       for (String next : List.of(followers.getLast(), followers.getFirst(), servers.leader())) {
         CompletableFuture<?> transfer = client.transferLeadership(next);
         eventually()
-            .until(
-                () -> {
-                  for (int i = 0; i < 20 && results.size() < 10_000; i++) {
-                    results.add(client.submit(bytes("c" + results.size())));
-                  }
-                  return transfer.isDone();
-                });
+            .until(() -> {
+              for (int i = 0; i < 20 && results.size() < 10_000; i++) {
+                results.add(client.submit(bytes("c" + results.size())));
+              }
+              return transfer.isDone();
+            });
         transfer.join();
         eventually()
             .until(() -> servers.events.contains(followers.getFirst() + " sees leader " + next));

@@ -127,23 +127,21 @@ class ServerHeapIT {
         input
             .lines()
             .map(line -> line.split(" ", -1))
-            .forEach(
-                words ->
-                    System.out.println(
-                        switch (words[0]) {
-                          case "client" ->
-                              load(Long.parseLong(words[1]), () -> client.submit(command));
-                          case "ids" ->
-                              load(
-                                  Long.parseLong(words[1]),
-                                  () -> server.submit(UUID.randomUUID().toString(), command));
-                          default -> {
-                            server.read(new byte[0]).join();
-                            System.gc();
-                            yield Runtime.getRuntime().totalMemory()
-                                - Runtime.getRuntime().freeMemory();
-                          }
-                        }));
+            .forEach(words ->
+                System.out.println(
+                    switch (words[0]) {
+                      case "client" -> load(Long.parseLong(words[1]), () -> client.submit(command));
+                      case "ids" ->
+                          load(
+                              Long.parseLong(words[1]),
+                              () -> server.submit(UUID.randomUUID().toString(), command));
+                      default -> {
+                        server.read(new byte[0]).join();
+                        System.gc();
+                        yield Runtime.getRuntime().totalMemory()
+                            - Runtime.getRuntime().freeMemory();
+                      }
+                    }));
       }
     }
 

@@ -61,20 +61,18 @@ class StalledServerTest {
 
       healthy.addLearner("n4", servers.address("n4")).join();
       eventually()
-          .until(
-              () ->
-                  registry
-                          .find("raftoral.server.member.last.contact.seconds")
-                          .tag("member", "n4")
-                          .gauges()
-                          .size()
-                      == 2);
+          .until(() ->
+              registry
+                      .find("raftoral.server.member.last.contact.seconds")
+                      .tag("member", "n4")
+                      .gauges()
+                      .size()
+                  == 2);
       healthy.removeMember("n4").join();
       eventually()
-          .until(
-              () ->
-                  registry.getMeters().stream()
-                      .noneMatch(meter -> "n4".equals(meter.getId().getTag("member"))));
+          .until(() ->
+              registry.getMeters().stream()
+                  .noneMatch(meter -> "n4".equals(meter.getId().getTag("member"))));
     }
   }
 }

@@ -61,14 +61,13 @@ class DataDirectoryTest {
     DataDirectory.open(directory, N1).close();
     Path retired = RetiredData.retire(directory);
     Identity restored = N1.withOrigin("backup");
-    assertThatThrownBy(
-            () ->
-                DataDirectory.fill(
-                    directory,
-                    restored,
-                    _ -> {
-                      throw new IllegalStateException("crash");
-                    }))
+    assertThatThrownBy(() ->
+            DataDirectory.fill(
+                directory,
+                restored,
+                _ -> {
+                  throw new IllegalStateException("crash");
+                }))
         .hasMessage("crash");
     assertThat(DataDirectory.isPartlyFilled(directory)).isTrue();
     DataDirectory.fill(directory, restored, _ -> {});
@@ -176,19 +175,18 @@ class DataDirectoryTest {
 
   @Test
   void rejectsAnInterruptedRestoreUntilItIsRepeated() {
-    assertThatThrownBy(
-            () ->
-                DataDirectory.fill(
-                    directory,
-                    N1,
-                    data -> {
-                      try {
-                        Files.createDirectories(data.logPath().resolve("half"));
-                      } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                      }
-                      throw new IllegalStateException("cut short");
-                    }))
+    assertThatThrownBy(() ->
+            DataDirectory.fill(
+                directory,
+                N1,
+                data -> {
+                  try {
+                    Files.createDirectories(data.logPath().resolve("half"));
+                  } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                  }
+                  throw new IllegalStateException("cut short");
+                }))
         .hasMessage("cut short");
     assertRefused(Kind.DAMAGED, directory, () -> DataDirectory.open(directory, N1));
     DataDirectory.fill(directory, N1, data -> assertThat(data.logPath()).doesNotExist());

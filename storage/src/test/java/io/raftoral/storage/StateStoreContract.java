@@ -264,14 +264,13 @@ public abstract class StateStoreContract {
     @Test
     void anExceptionOfTheVisitorReachesTheCaller() {
       put("a", "1");
-      assertThatThrownBy(
-              () ->
-                  store.scan(
-                      bytes("a"),
-                      bytes("z"),
-                      (key, value) -> {
-                        throw new IllegalStateException("enough");
-                      }))
+      assertThatThrownBy(() ->
+              store.scan(
+                  bytes("a"),
+                  bytes("z"),
+                  (key, value) -> {
+                    throw new IllegalStateException("enough");
+                  }))
           .hasMessage("enough");
     }
   }

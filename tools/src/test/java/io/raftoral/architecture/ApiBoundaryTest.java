@@ -30,10 +30,9 @@ class ApiBoundaryTest {
         JAVADOC_INCLUDE
             .matcher(Files.readString(ROOT.resolve("pom.xml")))
             .results()
-            .map(
-                include ->
-                    FileSystems.getDefault()
-                        .getPathMatcher("glob:" + include.group(1).replace("**/*", "**")))
+            .map(include ->
+                FileSystems.getDefault()
+                    .getPathMatcher("glob:" + include.group(1).replace("**/*", "**")))
             .toList();
     List<Path> checked = new ArrayList<>();
 

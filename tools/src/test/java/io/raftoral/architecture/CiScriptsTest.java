@@ -108,20 +108,19 @@ class CiScriptsTest {
     assertThat(Files.readAllLines(ROOT.resolve(".ci/real-time-tests")))
         .filteredOn(line -> !line.isBlank() && !line.startsWith("#"))
         .isNotEmpty()
-        .allSatisfy(
-            line -> {
-              assertThat(line).as("a name and a reason").matches("[\\w.]+(#\\w+)? +\\S+ .+");
-              String[] name = line.substring(0, line.indexOf(' ')).split("#", -1);
-              Optional<Path> source =
-                  testRoots.stream()
-                      .map(root -> root.resolve(name[0].replace('.', '/') + ".java"))
-                      .filter(Files::exists)
-                      .findFirst();
-              assertThat(source).as("the source of the class").isPresent();
-              if (name.length > 1) {
-                assertThat(source.orElseThrow()).content().contains("void " + name[1] + "(");
-              }
-            });
+        .allSatisfy(line -> {
+          assertThat(line).as("a name and a reason").matches("[\\w.]+(#\\w+)? +\\S+ .+");
+          String[] name = line.substring(0, line.indexOf(' ')).split("#", -1);
+          Optional<Path> source =
+              testRoots.stream()
+                  .map(root -> root.resolve(name[0].replace('.', '/') + ".java"))
+                  .filter(Files::exists)
+                  .findFirst();
+          assertThat(source).as("the source of the class").isPresent();
+          if (name.length > 1) {
+            assertThat(source.orElseThrow()).content().contains("void " + name[1] + "(");
+          }
+        });
   }
 
   @Test

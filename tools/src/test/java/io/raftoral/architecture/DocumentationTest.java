@@ -81,14 +81,13 @@ class DocumentationTest {
   @Test
   void linksPointToExistingFilesAndHeadings() {
     List<String> broken = new ArrayList<>();
-    PAGES.forEach(
-        (page, text) -> {
-          for (String link : groups(LINK, CODE.matcher(text).replaceAll("code"))) {
-            if (!link.matches("[a-z]+:.*") && !targetExists(page, link)) {
-              broken.add(ROOT.relativize(page) + ": " + link);
-            }
-          }
-        });
+    PAGES.forEach((page, text) -> {
+      for (String link : groups(LINK, CODE.matcher(text).replaceAll("code"))) {
+        if (!link.matches("[a-z]+:.*") && !targetExists(page, link)) {
+          broken.add(ROOT.relativize(page) + ": " + link);
+        }
+      }
+    });
     assertThat(broken).as("links to files or headings that are not there").isEmpty();
   }
 
@@ -123,17 +122,16 @@ class DocumentationTest {
             .flatMap(page -> groups(RECORD, page.toString()).stream())
             .collect(Collectors.toSet());
     List<String> broken = new ArrayList<>();
-    SOURCES.forEach(
-        (source, text) -> {
-          for (MatchResult page : PAGE.matcher(text).results().toList()) {
-            if (!Files.exists(ROOT.resolve(page.group())))
-              broken.add(ROOT.relativize(source) + ": " + page.group());
-          }
-          for (String decision : groups(DECISION, text)) {
-            if (!decisions.contains(decision))
-              broken.add(ROOT.relativize(source) + ": decision " + decision);
-          }
-        });
+    SOURCES.forEach((source, text) -> {
+      for (MatchResult page : PAGE.matcher(text).results().toList()) {
+        if (!Files.exists(ROOT.resolve(page.group())))
+          broken.add(ROOT.relativize(source) + ": " + page.group());
+      }
+      for (String decision : groups(DECISION, text)) {
+        if (!decisions.contains(decision))
+          broken.add(ROOT.relativize(source) + ": decision " + decision);
+      }
+    });
     assertThat(broken).as("pages and decisions that are not there").isEmpty();
   }
 
@@ -141,29 +139,25 @@ class DocumentationTest {
   void pagesNameClassesThatExist() {
     Map<String, Set<String>> packages = new HashMap<>();
     Set<String> words = new HashSet<>();
-    SOURCES.forEach(
-        (source, text) -> {
-          for (MatchResult file : SOURCE.matcher(source.toString()).results().toList()) {
-            packages.computeIfAbsent(file.group(2), _ -> new HashSet<>()).add(file.group(1));
-          }
-          words.addAll(groups(NAME, text));
-        });
+    SOURCES.forEach((source, text) -> {
+      for (MatchResult file : SOURCE.matcher(source.toString()).results().toList()) {
+        packages.computeIfAbsent(file.group(2), _ -> new HashSet<>()).add(file.group(1));
+      }
+      words.addAll(groups(NAME, text));
+    });
     List<String> unknown = new ArrayList<>();
-    PAGES.forEach(
-        (page, text) -> {
-          for (MatchResult reference : CLASS.matcher(text).results().toList()) {
-            boolean exists =
-                reference.group(1) == null
-                    ? words.contains(reference.group(2))
-                        || PAGES_WITH_EXTERNAL_CLASSES.contains(ROOT.relativize(page).toString())
-                    : packages
-                        .getOrDefault(reference.group(2), Set.of())
-                        .contains(reference.group(1));
-            if (!exists) {
-              unknown.add(ROOT.relativize(page) + ": " + reference.group().substring(1));
-            }
-          }
-        });
+    PAGES.forEach((page, text) -> {
+      for (MatchResult reference : CLASS.matcher(text).results().toList()) {
+        boolean exists =
+            reference.group(1) == null
+                ? words.contains(reference.group(2))
+                    || PAGES_WITH_EXTERNAL_CLASSES.contains(ROOT.relativize(page).toString())
+                : packages.getOrDefault(reference.group(2), Set.of()).contains(reference.group(1));
+        if (!exists) {
+          unknown.add(ROOT.relativize(page) + ": " + reference.group().substring(1));
+        }
+      }
+    });
     assertThat(unknown).as("classes that pages name, and that are gone or have moved").isEmpty();
   }
 

@@ -38,19 +38,17 @@ class ExecutionCyclesTest {
       }
     }
     // Warshall's transitive closure.
-    reachable.forEach(
-        (via, onward) ->
-            reachable.values().stream()
-                .filter(targets -> targets.contains(via))
-                .forEach(targets -> targets.addAll(onward)));
+    reachable.forEach((via, onward) ->
+        reachable.values().stream()
+            .filter(targets -> targets.contains(via))
+            .forEach(targets -> targets.addAll(onward)));
 
     List<String> largest =
         reachable.entrySet().stream()
-            .map(
-                from ->
-                    from.getValue().stream()
-                        .filter(to -> reachable.getOrDefault(to, Set.of()).contains(from.getKey()))
-                        .toList())
+            .map(from ->
+                from.getValue().stream()
+                    .filter(to -> reachable.getOrDefault(to, Set.of()).contains(from.getKey()))
+                    .toList())
             .max(Comparator.comparingInt(List::size))
             .orElseThrow();
 

@@ -73,7 +73,8 @@ class JavaExamplesTest {
               %s
             Copy each block from a source file, or add its code to the page's class in a `manual` \
             test package (WorkflowsPage for docs/workflows.md). A blank line or a `// ...` line \
-            may skip code; the pieces must be in one file, in the same order.""",
+            may skip code; the pieces must be in one file, in the same order.\
+            """,
             String.join("\n  ", unmatched))
         .isEmpty();
   }

@@ -295,10 +295,9 @@ class ModuleDirectionTest {
     Map<String, List<String>> packagesByClassName =
         production.stream()
             .filter(each -> each.isTopLevelClass() && !each.getSimpleName().equals("package-info"))
-            .filter(
-                each ->
-                    !each.getPackageName()
-                        .matches("io\\.raftoral\\.(proto\\.v1|examples.*|.*\\.jmh_generated)"))
+            .filter(each ->
+                !each.getPackageName()
+                    .matches("io\\.raftoral\\.(proto\\.v1|examples.*|.*\\.jmh_generated)"))
             .collect(
                 Collectors.groupingBy(
                     JavaClass::getSimpleName,

@@ -39,15 +39,14 @@ class RaftoralCliTest {
     assertThat(new DevelopmentCommands().commands(screen))
         .map(command -> command.getClass().getAnnotation(CommandLine.Command.class).name())
         .contains("node")
-        .allSatisfy(
-            name -> {
-              assertThat(operator.run(name, "--help")).isEqualTo(2);
-              assertThat(err.toString().lines())
-                  .last()
-                  .asString()
-                  .startsWith("raftoral: " + name + " is not in the operator distribution")
-                  .contains("full distribution", ".tar.gz");
-            });
+        .allSatisfy(name -> {
+          assertThat(operator.run(name, "--help")).isEqualTo(2);
+          assertThat(err.toString().lines())
+              .last()
+              .asString()
+              .startsWith("raftoral: " + name + " is not in the operator distribution")
+              .contains("full distribution", ".tar.gz");
+        });
     assertThat(out.toString()).isEmpty();
 
     assertThat(operator.run("--help")).isZero();

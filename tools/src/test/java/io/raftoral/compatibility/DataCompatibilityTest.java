@@ -152,10 +152,8 @@ class DataCompatibilityTest {
     try (RaftoralNode node = builder().retention(Duration.ofSeconds(1)).start()) {
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(node.client().list(completed).runs())
-                      .doesNotContainAnyElementsOf(stored));
+          .untilAsserted(() ->
+              assertThat(node.client().list(completed).runs()).doesNotContainAnyElementsOf(stored));
     }
   }
 

@@ -58,11 +58,10 @@ final class KilledNodesRecorder {
   public static void main(String[] args) throws IOException {
     // Open nodes would keep the process alive after a failure.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              thread.getThreadGroup().uncaughtException(thread, failure);
-              Runtime.getRuntime().halt(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          thread.getThreadGroup().uncaughtException(thread, failure);
+          Runtime.getRuntime().halt(1);
+        });
     Path output = Path.of(args[0]);
     KilledNodesRecorder recorder =
         new KilledNodesRecorder(
@@ -183,11 +182,10 @@ final class KilledNodesRecorder {
     leader();
     TailProgram.await()
         .during(Duration.ofMillis(500))
-        .until(
-            () -> {
-              List<NodeStatus> all = nodes.values().stream().map(RaftoralNode::status).toList();
-              return all.stream().noneMatch(node -> node.role().equals("learner"))
-                  && all.stream().map(NodeStatus::appliedIndex).distinct().count() == 1;
-            });
+        .until(() -> {
+          List<NodeStatus> all = nodes.values().stream().map(RaftoralNode::status).toList();
+          return all.stream().noneMatch(node -> node.role().equals("learner"))
+              && all.stream().map(NodeStatus::appliedIndex).distinct().count() == 1;
+        });
   }
 }

@@ -97,10 +97,9 @@ class KilledNodesTest {
         RaftoralClient.connect(List.of(leader.address()), Duration.ofSeconds(1))) {
       Runnable request = () -> client.signal("round0 account", "add", "add-2", "1");
       TailProgram.await()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(request::run)
-                      .hasMessageContaining("start or remove " + stored.get(0).name()));
+          .untilAsserted(() ->
+              assertThatThrownBy(request::run)
+                  .hasMessageContaining("start or remove " + stored.get(0).name()));
 
       start(stored.get(0), release);
       TailProgram.await()

@@ -54,10 +54,9 @@ final class OpenPayments implements AutoCloseable {
   void finishAndCheckLedger() {
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(unanswered)
-                    .allSatisfy(payment -> assertThat(bank.senders(payment)).contains("current")));
+        .untilAsserted(() ->
+            assertThat(unanswered)
+                .allSatisfy(payment -> assertThat(bank.senders(payment)).contains("current")));
     bank.repair();
 
     List<String> expected = new ArrayList<>();

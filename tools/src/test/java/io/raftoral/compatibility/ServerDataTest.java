@@ -19,9 +19,8 @@ class ServerDataTest {
   static Stream<Arguments> directories() {
     return Release.all().stream()
         .filter(Release::hasRaftServer)
-        .flatMap(
-            release ->
-                Stream.of(LogStorageType.values()).map(store -> Arguments.of(release, store)));
+        .flatMap(release ->
+            Stream.of(LogStorageType.values()).map(store -> Arguments.of(release, store)));
   }
 
   @ParameterizedTest

@@ -85,20 +85,14 @@ final class TailProgram {
 
   /** A saga with a child, so that a trip's cancellation has two levels of descendants. */
   private static String book(WorkflowContext context, WorkflowType<String, String> child) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(
-              () ->
-                  context
-                      .sideEffect("undo", String.class, _ -> "undone")
-                      .withTimeout(TIMEOUT)
-                      .call());
-          context.sideEffect("book", String.class, _ -> "booked").withTimeout(TIMEOUT).call();
-          return context
-              .startChild(
-                  child, context.workflowId() + " child", "", ParentClosePolicy.REQUEST_CANCEL)
-              .result();
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() ->
+          context.sideEffect("undo", String.class, _ -> "undone").withTimeout(TIMEOUT).call());
+      context.sideEffect("book", String.class, _ -> "booked").withTimeout(TIMEOUT).call();
+      return context
+          .startChild(child, context.workflowId() + " child", "", ParentClosePolicy.REQUEST_CANCEL)
+          .result();
+    });
   }
 
   private static Integer account(WorkflowContext context, Integer start) {
@@ -190,34 +184,32 @@ final class TailProgram {
     List<String> lines = new ArrayList<>();
     List<RunSummary> runs =
         runs().stream().filter(run -> !run.workflowId().startsWith(UNACKNOWLEDGED)).toList();
-    runs.forEach(
-        run ->
-            lines.add(
-                run.run()
-                    + " "
-                    + run.workflowId()
-                    + " "
-                    + run.status()
-                    + " "
-                    + run.startedAt()
-                    + " "
-                    + run.endedAt()));
+    runs.forEach(run ->
+        lines.add(
+            run.run()
+                + " "
+                + run.workflowId()
+                + " "
+                + run.status()
+                + " "
+                + run.startedAt()
+                + " "
+                + run.endedAt()));
     for (String id : runs.stream().map(RunSummary::workflowId).distinct().toList()) {
       lines.add(outcome(id));
       client
           .history(id)
-          .forEach(
-              entry ->
-                  lines.add(
-                      id
-                          + " "
-                          + entry.position()
-                          + " "
-                          + entry.time()
-                          + " "
-                          + entry.kind()
-                          + " "
-                          + entry.name()));
+          .forEach(entry ->
+              lines.add(
+                  id
+                      + " "
+                      + entry.position()
+                      + " "
+                      + entry.time()
+                      + " "
+                      + entry.kind()
+                      + " "
+                      + entry.name()));
       if (id.endsWith(" account")) {
         lines.add(id + " responds " + take(id.substring(0, id.lastIndexOf(' '))));
       }
@@ -245,21 +237,16 @@ final class TailProgram {
    */
   List<String> finish() {
     await()
-        .until(
-            () -> {
-              boolean buffered =
-                  client.schedules().list().stream().anyMatch(schedule -> schedule.waiting() > 0);
-              List<RunSummary> open =
-                  runs().stream().filter(run -> run.status() == RunStatus.RUNNING).toList();
-              open.forEach(
-                  run ->
-                      mayBeRefused(
-                          () ->
-                              client
-                                  .handle(run.workflowId())
-                                  .signal("finish", "finish", "finished")));
-              return open.isEmpty() && !buffered;
-            });
+        .until(() -> {
+          boolean buffered =
+              client.schedules().list().stream().anyMatch(schedule -> schedule.waiting() > 0);
+          List<RunSummary> open =
+              runs().stream().filter(run -> run.status() == RunStatus.RUNNING).toList();
+          open.forEach(run ->
+              mayBeRefused(
+                  () -> client.handle(run.workflowId()).signal("finish", "finish", "finished")));
+          return open.isEmpty() && !buffered;
+        });
     return runs().stream()
         .map(RunSummary::workflowId)
         .distinct()
@@ -273,11 +260,10 @@ final class TailProgram {
     AtomicReference<List<RunSummary>> before = new AtomicReference<>(List.of());
     await()
         .pollInterval(Duration.ofMillis(500))
-        .until(
-            () -> {
-              List<RunSummary> now = runs();
-              return now.equals(before.getAndSet(now));
-            });
+        .until(() -> {
+          List<RunSummary> now = runs();
+          return now.equals(before.getAndSet(now));
+        });
   }
 
   static ConditionFactory await() {

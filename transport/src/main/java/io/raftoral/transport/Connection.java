@@ -209,12 +209,11 @@ abstract class Connection extends ByteToMessageDecoder {
         };
     channel
         .deregister()
-        .addListener(
-            deregistered -> {
-              if (channel.isOpen()) {
-                var ignored = target.register(channel.newPromise().addListener(resume));
-              }
-            });
+        .addListener(deregistered -> {
+          if (channel.isOpen()) {
+            var ignored = target.register(channel.newPromise().addListener(resume));
+          }
+        });
   }
 
   final void allowFrames(int newMaxFrameBytes, @Nullable Semaphore newBudget) {

@@ -137,21 +137,19 @@ abstract class DialedLink {
     var ignored =
         resolver
             .next(attempt++, triesReportedAddresses())
-            .whenComplete(
-                (dialTarget, failure) ->
-                    loop.execute(
-                        () -> {
-                          if (lookupId != currentLookupId) {
-                            return;
-                          }
-                          if (isClosed()) {
-                            dialing = false;
-                          } else if (failure != null) {
-                            failed("its name cannot be resolved", false);
-                          } else {
-                            connect(dialTarget);
-                          }
-                        }));
+            .whenComplete((dialTarget, failure) ->
+                loop.execute(() -> {
+                  if (lookupId != currentLookupId) {
+                    return;
+                  }
+                  if (isClosed()) {
+                    dialing = false;
+                  } else if (failure != null) {
+                    failed("its name cannot be resolved", false);
+                  } else {
+                    connect(dialTarget);
+                  }
+                }));
   }
 
   private void connect(PeerAddressResolver.DialTarget dialTarget) {
@@ -183,17 +181,16 @@ abstract class DialedLink {
               }
             })
         .connect(dialTarget.address())
-        .addListener(
-            future -> {
-              if (future.isSuccess()) {
-                dialing = false;
-              } else if (loop.inEventLoop()) {
-                failed(LogText.reason(future.cause()), isRefusal(future.cause()));
-              } else {
-                // Netty calls on its global thread if the process has no file descriptor left.
-                loop.execute(() -> failed(LogText.reason(future.cause()), false));
-              }
-            });
+        .addListener(future -> {
+          if (future.isSuccess()) {
+            dialing = false;
+          } else if (loop.inEventLoop()) {
+            failed(LogText.reason(future.cause()), isRefusal(future.cause()));
+          } else {
+            // Netty calls on its global thread if the process has no file descriptor left.
+            loop.execute(() -> failed(LogText.reason(future.cause()), false));
+          }
+        });
   }
 
   private static boolean isRefusal(Throwable cause) {

@@ -55,14 +55,13 @@ public final class Handshake {
     if (!peers.containsKey(self.nodeId())) {
       hello.addMembers(Member.newBuilder().setId(self.nodeId()).setName(self.node()));
     }
-    peers.forEach(
-        (id, peer) ->
-            hello.addMembers(
-                Member.newBuilder()
-                    .setId(id)
-                    .setName(peer.name())
-                    .setHost(peer.host())
-                    .setPort(peer.port())));
+    peers.forEach((id, peer) ->
+        hello.addMembers(
+            Member.newBuilder()
+                .setId(id)
+                .setName(peer.name())
+                .setHost(peer.host())
+                .setPort(peer.port())));
     return hello.build();
   }
 

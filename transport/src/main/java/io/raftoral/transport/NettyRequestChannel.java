@@ -480,24 +480,20 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       return false;
     }
     try {
-      loop.execute(
-          () -> {
-            drain();
-            Connection lastConnection = connection;
-            if (lastConnection != null && sendCloseFrame) {
-              lastConnection.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, "the client is closing");
-            }
-            // Fail requests now: the loop may have shut down by the time the connection closes.
-            failEverything();
-            if (lastConnection == null) {
-              closeCompletion.setSuccess(null);
-            } else {
-              lastConnection
-                  .channel
-                  .closeFuture()
-                  .addListener(any -> closeCompletion.setSuccess(null));
-            }
-          });
+      loop.execute(() -> {
+        drain();
+        Connection lastConnection = connection;
+        if (lastConnection != null && sendCloseFrame) {
+          lastConnection.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, "the client is closing");
+        }
+        // Fail requests now: the loop may have shut down by the time the connection closes.
+        failEverything();
+        if (lastConnection == null) {
+          closeCompletion.setSuccess(null);
+        } else {
+          lastConnection.channel.closeFuture().addListener(any -> closeCompletion.setSuccess(null));
+        }
+      });
     } catch (RejectedExecutionException e) {
       failSubmitted();
       closeCompletion.setSuccess(null);

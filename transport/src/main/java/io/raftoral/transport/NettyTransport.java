@@ -331,17 +331,14 @@ public final class NettyTransport implements Transport, AutoCloseable {
     SortedMap<Long, PeerAddress> previousPeers = node.peers;
     SortedMap<Long, PeerLink> previousLinks = node.links;
     SortedMap<Long, PeerLink> links = new TreeMap<>();
-    peers.forEach(
-        (id, address) -> {
-          if (id != config.nodeId()) {
-            PeerLink link = previousLinks.get(id);
-            links.put(
-                id,
-                link != null && link.address.equals(address)
-                    ? link
-                    : new PeerLink(node, id, address));
-          }
-        });
+    peers.forEach((id, address) -> {
+      if (id != config.nodeId()) {
+        PeerLink link = previousLinks.get(id);
+        links.put(
+            id,
+            link != null && link.address.equals(address) ? link : new PeerLink(node, id, address));
+      }
+    });
     node.peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     node.links = links;
     previousLinks.values().stream()
@@ -351,17 +348,16 @@ public final class NettyTransport implements Transport, AutoCloseable {
         .filter(link -> !previousLinks.containsValue(link))
         .forEach(PeerLink::start);
     node.loop.execute(node::dropFormerMembers);
-    previousPeers.forEach(
-        (id, address) -> {
-          if (!address.equals(peers.get(id))) {
-            for (NodeContext.Lane lane : NodeContext.lanes(id)) {
-              NettyRequestChannel stale = node.requestChannels.remove(lane);
-              if (stale != null) {
-                stale.close();
-              }
-            }
+    previousPeers.forEach((id, address) -> {
+      if (!address.equals(peers.get(id))) {
+        for (NodeContext.Lane lane : NodeContext.lanes(id)) {
+          NettyRequestChannel stale = node.requestChannels.remove(lane);
+          if (stale != null) {
+            stale.close();
           }
-        });
+        }
+      }
+    });
   }
 
   /** Sets the condition that this node reports to its peers. */

@@ -84,13 +84,12 @@ public record NetworkAddress(String host, int port) {
   private static boolean looksLikeIpv6(String host) {
     return host.indexOf(':') >= 0
         && host.chars()
-            .allMatch(
-                c ->
-                    Character.digit(c, 16) >= 0
-                        || c == ':'
-                        || c == '.'
-                        || c == '%'
-                        || Character.isLetter(c));
+            .allMatch(c ->
+                Character.digit(c, 16) >= 0
+                    || c == ':'
+                    || c == '.'
+                    || c == '%'
+                    || Character.isLetter(c));
   }
 
   private static boolean looksLikeName(String host) {

@@ -211,14 +211,13 @@ final class NodeContext {
     if (pendingHandshakes.size() > maxPending) {
       InboundConnection oldest = pendingHandshakes.removeFirst();
       // Defer the eviction: the Hello may be read in this iteration of the event loop.
-      loop.execute(
-          () -> {
-            if (!oldest.isAdmitted()) {
-              oldest.end(
-                  CloseCode.CLOSE_CODE_TOO_MANY,
-                  "more than " + maxPending + " connections without a Hello");
-            }
-          });
+      loop.execute(() -> {
+        if (!oldest.isAdmitted()) {
+          oldest.end(
+              CloseCode.CLOSE_CODE_TOO_MANY,
+              "more than " + maxPending + " connections without a Hello");
+        }
+      });
     }
     observer.pendingHandshakesChanged(pendingHandshakes.size());
   }
@@ -367,13 +366,11 @@ final class NodeContext {
 
   /** Closes the connections of peers that are no longer members. */
   void dropFormerMembers() {
-    inboundPeers.forEach(
-        (id, connection) -> {
-          if (!peers.containsKey(id)) {
-            connection.end(
-                CloseCode.CLOSE_CODE_UNKNOWN_NODE, "node " + id + " is no longer a member");
-          }
-        });
+    inboundPeers.forEach((id, connection) -> {
+      if (!peers.containsKey(id)) {
+        connection.end(CloseCode.CLOSE_CODE_UNKNOWN_NODE, "node " + id + " is no longer a member");
+      }
+    });
   }
 
   /** Runs an action for each channel on its own loop. Channels move only in this order. */
@@ -381,11 +378,10 @@ final class NodeContext {
     Runnable onOwnChannels =
         () ->
             channels.stream().filter(channel -> channel.eventLoop().inEventLoop()).forEach(action);
-    loop.execute(
-        () -> {
-          onOwnChannels.run();
-          clientLoop.execute(onOwnChannels);
-        });
+    loop.execute(() -> {
+      onOwnChannels.run();
+      clientLoop.execute(onOwnChannels);
+    });
   }
 
   /** Closes a connection gracefully if it is inbound. */

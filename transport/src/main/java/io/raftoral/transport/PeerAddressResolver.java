@@ -192,11 +192,10 @@ final class PeerAddressResolver {
     int candidateIndex = attempt % (fallbacks.size() + 1);
     if (candidateIndex == 0) {
       return resolve(host, port, round)
-          .thenApply(
-              address -> {
-                resolvedAddresses = List.of(address.getAddress());
-                return new DialTarget(address, wasSeenAtOtherHost(address));
-              });
+          .thenApply(address -> {
+            resolvedAddresses = List.of(address.getAddress());
+            return new DialTarget(address, wasSeenAtOtherHost(address));
+          });
     }
     InetSocketAddress fallback = fallbacks.get(candidateIndex - 1);
     return (fallback.isUnresolved()
@@ -235,16 +234,15 @@ final class PeerAddressResolver {
     CompletableFuture<InetSocketAddress> result = new CompletableFuture<>();
     Thread.ofVirtual()
         .name("raftoral-resolve-" + host)
-        .start(
-            () -> {
-              try {
-                InetAddress[] addresses = InetAddress.getAllByName(host);
-                result.complete(
-                    new InetSocketAddress(addresses[Math.floorMod(round, addresses.length)], port));
-              } catch (UnknownHostException e) {
-                result.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            InetAddress[] addresses = InetAddress.getAllByName(host);
+            result.complete(
+                new InetSocketAddress(addresses[Math.floorMod(round, addresses.length)], port));
+          } catch (UnknownHostException e) {
+            result.completeExceptionally(e);
+          }
+        });
     return result;
   }
 

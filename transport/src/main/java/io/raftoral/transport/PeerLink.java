@@ -359,9 +359,8 @@ final class PeerLink extends DialedLink {
     String correction = resolver.correction();
     if (!keepConnection) {
       Connection newConnection = connection;
-      loop.execute(
-          () ->
-              abandon(newConnection, "the peer is running, so its configured address is retried"));
+      loop.execute(() ->
+          abandon(newConnection, "the peer is running, so its configured address is retried"));
     } else if (correction == null) {
       Connection.LOG.info("{}: connected to {}", node.config.node(), address);
     } else {
@@ -468,13 +467,12 @@ final class PeerLink extends DialedLink {
 
   /** Closes the link permanently, sending a Close frame. */
   void close() {
-    loop.execute(
-        () -> {
-          closed = true;
-          if (connection != null) {
-            connection.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, node.config.node() + " is closing");
-          }
-        });
+    loop.execute(() -> {
+      closed = true;
+      if (connection != null) {
+        connection.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, node.config.node() + " is closing");
+      }
+    });
   }
 
   /**

@@ -153,12 +153,11 @@ final class Pipelines {
       if (endStreamAtOnce) {
         socket
             .shutdownOutput()
-            .addListener(
-                shutdownResult -> {
-                  if (!shutdownResult.isSuccess()) {
-                    var ignored = ctx.close();
-                  }
-                });
+            .addListener(shutdownResult -> {
+              if (!shutdownResult.isSuccess()) {
+                var ignored = ctx.close();
+              }
+            });
       }
       var unusedTimer =
           socket

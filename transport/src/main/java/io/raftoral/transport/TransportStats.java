@@ -65,13 +65,12 @@ public final class TransportStats {
     /** Returns the nonzero counts, keyed by names such as "heartbeat" or "queue_full". */
     private SortedMap<String, Long> countsByName() {
       SortedMap<String, Long> countsByName = new TreeMap<>();
-      counts.forEach(
-          (value, adder) -> {
-            long count = adder.sum();
-            if (count > 0) {
-              countsByName.put(name(value), count);
-            }
-          });
+      counts.forEach((value, adder) -> {
+        long count = adder.sum();
+        if (count > 0) {
+          countsByName.put(name(value), count);
+        }
+      });
       return countsByName;
     }
   }

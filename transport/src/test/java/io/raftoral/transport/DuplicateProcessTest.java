@@ -71,12 +71,8 @@ class DuplicateProcessTest {
   /** Returns whether node 1 serves a request on each of the sender's channels. */
   private static List<Boolean> served(TestNode sender) {
     return Stream.of(sender.transport.requestChannel(1), sender.transport.controlChannel(1))
-        .map(
-            channel ->
-                channel
-                    .request(new byte[1], DEADLINE)
-                    .handle((_, failure) -> failure == null)
-                    .join())
+        .map(channel ->
+            channel.request(new byte[1], DEADLINE).handle((_, failure) -> failure == null).join())
         .toList();
   }
 
@@ -180,10 +176,9 @@ class DuplicateProcessTest {
     TransportConfig self = TestNode.config(1);
 
     Handshake.checkHelloCertificate(CertificateIdentity.node(TestNode.CLUSTER, "n2"), hello, self);
-    assertThatThrownBy(
-            () ->
-                Handshake.checkHelloCertificate(
-                    CertificateIdentity.client(TestNode.CLUSTER, "n2"), hello, self))
+    assertThatThrownBy(() ->
+            Handshake.checkHelloCertificate(
+                CertificateIdentity.client(TestNode.CLUSTER, "n2"), hello, self))
         .hasMessageContaining("does not authorize");
   }
 }

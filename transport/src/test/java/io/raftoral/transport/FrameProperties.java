@@ -31,11 +31,10 @@ class FrameProperties {
   /** All frame types except Close, which ends the stream. */
   private static final List<FrameType> TYPES =
       Arrays.stream(FrameType.values())
-          .filter(
-              type ->
-                  type != FrameType.UNRECOGNIZED
-                      && type != FrameType.FRAME_TYPE_UNSPECIFIED
-                      && type != FrameType.FRAME_TYPE_CLOSE)
+          .filter(type ->
+              type != FrameType.UNRECOGNIZED
+                  && type != FrameType.FRAME_TYPE_UNSPECIFIED
+                  && type != FrameType.FRAME_TYPE_CLOSE)
           .toList();
 
   /** A frame to be sent; its body is pseudo-random, with its length as the seed. */

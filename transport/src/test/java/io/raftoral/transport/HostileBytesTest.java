@@ -140,10 +140,9 @@ class HostileBytesTest {
         }
       }
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(shortTimeoutNode.transport.stats().connectionsRefused())
-                      .containsEntry("handshake_timeout", 1L));
+          .untilAsserted(() ->
+              assertThat(shortTimeoutNode.transport.stats().connectionsRefused())
+                  .containsEntry("handshake_timeout", 1L));
     }
   }
 
@@ -176,10 +175,9 @@ class HostileBytesTest {
       second.send(header(3_500_000, 0), new byte[10]);
       // The connection that is read second is rejected.
       await()
-          .until(
-              () ->
-                  limitedNode.transport.stats().connectionsRefused().getOrDefault("overloaded", 0L)
-                      == 1);
+          .until(() ->
+              limitedNode.transport.stats().connectionsRefused().getOrDefault("overloaded", 0L)
+                  == 1);
     }
   }
 
@@ -205,11 +203,10 @@ class HostileBytesTest {
       }
       connection.send(requests.toByteArray());
       await()
-          .until(
-              () -> {
-                var refused = limitedNode.transport.stats().connectionsRefused();
-                return refused.containsKey("slow_reader") || refused.containsKey("idle");
-              });
+          .until(() -> {
+            var refused = limitedNode.transport.stats().connectionsRefused();
+            return refused.containsKey("slow_reader") || refused.containsKey("idle");
+          });
       await().until(() -> limitedNode.transport.stats().clients() == 0);
     }
   }
@@ -225,18 +222,17 @@ class HostileBytesTest {
       connection.send(header(4_000_000, 0));
       await()
           .pollInterval(Duration.ofMillis(20))
-          .until(
-              () -> {
-                if (shortTimeoutNode.transport.stats().connectionsRefused().containsKey("idle")) {
-                  return true;
-                }
-                try {
-                  connection.send(new byte[10]);
-                } catch (IOException closedMeanwhile) {
-                  // The next poll sees why.
-                }
-                return false;
-              });
+          .until(() -> {
+            if (shortTimeoutNode.transport.stats().connectionsRefused().containsKey("idle")) {
+              return true;
+            }
+            try {
+              connection.send(new byte[10]);
+            } catch (IOException closedMeanwhile) {
+              // The next poll sees why.
+            }
+            return false;
+          });
     }
   }
 

@@ -164,10 +164,8 @@ class HostilePeerTest {
       }
     }
     await()
-        .until(
-            () ->
-                node.transport.stats().inboundPeers() == 1
-                    && node.transport.stats().clients() == 0);
+        .until(() ->
+            node.transport.stats().inboundPeers() == 1 && node.transport.stats().clients() == 0);
     assertThat(node.transport.stats().connectionsRefused().getOrDefault("malformed", 0L))
         .isPositive();
     // No delivered message has a forged sender or another recipient.

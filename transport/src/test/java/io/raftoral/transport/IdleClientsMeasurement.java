@@ -107,11 +107,10 @@ public final class IdleClientsMeasurement {
     while (!unconnectedClients.isEmpty()) {
       List<CompletableFuture<Boolean>> failures =
           unconnectedClients.stream()
-              .map(
-                  channel ->
-                      channel
-                          .request(new byte[1], Duration.ofMinutes(1))
-                          .handle((_, failure) -> failure != null))
+              .map(channel ->
+                  channel
+                      .request(new byte[1], Duration.ofMinutes(1))
+                      .handle((_, failure) -> failure != null))
               .toList();
       List<NettyRequestChannel> refused = new ArrayList<>();
       for (int i = 0; i < failures.size(); i++) {

@@ -14,10 +14,9 @@ class LeakWatchTest {
   void detectsAnUnreleasedBuffer() {
     ByteBufAllocator.DEFAULT.buffer(16).writeByte(1);
     await()
-        .until(
-            () -> {
-              LeakWatch.lookForLeaks();
-              return LeakWatch.forgetLeaks();
-            });
+        .until(() -> {
+          LeakWatch.lookForLeaks();
+          return LeakWatch.forgetLeaks();
+        });
   }
 }

@@ -143,9 +143,8 @@ class MessageProperties {
     SendQueues lanes =
         new SendQueues(
             TransportLimits.defaults().link(), new TransportStats(() -> 0), congested -> {});
-    testMessages.forEach(
-        testMessage ->
-            assertThat(lanes.offer(testMessage.group(), testMessage.message())).isTrue());
+    testMessages.forEach(testMessage ->
+        assertThat(lanes.offer(testMessage.group(), testMessage.message())).isTrue());
     EmbeddedChannel channel = new EmbeddedChannel();
     List<ByteBuf> written = new ArrayList<>(List.of(Frames.magic()));
     int before;

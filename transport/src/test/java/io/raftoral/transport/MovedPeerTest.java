@@ -75,11 +75,10 @@ class MovedPeerTest {
     Message heartbeat = new Message.Heartbeat(1, 2, 3, 2, 1);
     await()
         .atMost(DEADLINE)
-        .until(
-            () -> {
-              node1.send(heartbeat);
-              return !node2.received.isEmpty();
-            });
+        .until(() -> {
+          node1.send(heartbeat);
+          return !node2.received.isEmpty();
+        });
     CompletableFuture<byte[]> response =
         node1.transport.requestChannel(2).request(new byte[] {1}, DEADLINE);
     assertThat(response).succeedsWithin(DEADLINE).isEqualTo(new byte[] {1});
@@ -112,10 +111,9 @@ class MovedPeerTest {
     NodeContext context = (NodeContext) running.get(node1.transport);
     Thread caller = Thread.currentThread();
     Thread mover =
-        new Thread(
-            () ->
-                node1.transport.updatePeers(
-                    new TreeMap<>(Map.of(1L, node1.address(), 2L, node2.address()))));
+        new Thread(() ->
+            node1.transport.updatePeers(
+                new TreeMap<>(Map.of(1L, node1.address(), 2L, node2.address()))));
     context.links =
         new TreeMap<>(context.links) {
           @Override

@@ -113,11 +113,10 @@ class RequestTest {
       outcomes.add(
           channel
               .request(new byte[1], LONG_TIMEOUT)
-              .handle(
-                  (_, failed) ->
-                      failed instanceof RequestFailedException known
-                          ? known.reason().name()
-                          : "served"));
+              .handle((_, failed) ->
+                  failed instanceof RequestFailedException known
+                      ? known.reason().name()
+                      : "served"));
     }
 
     assertThat(outcomes).extracting(CompletableFuture::join).containsOnly("served", "FAILED");
@@ -133,15 +132,13 @@ class RequestTest {
           new ArrayList<>();
       for (int t = 0; t < 4; t++) {
         int thread = t;
-        tasks.add(
-            () -> {
-              List<CompletableFuture<byte[]>> threadResponses = new ArrayList<>();
-              for (int i = 0; i < 200; i++) {
-                threadResponses.add(
-                    channel.request((thread + "/" + i).getBytes(UTF_8), LONG_TIMEOUT));
-              }
-              return threadResponses;
-            });
+        tasks.add(() -> {
+          List<CompletableFuture<byte[]>> threadResponses = new ArrayList<>();
+          for (int i = 0; i < 200; i++) {
+            threadResponses.add(channel.request((thread + "/" + i).getBytes(UTF_8), LONG_TIMEOUT));
+          }
+          return threadResponses;
+        });
       }
       threads.invokeAll(tasks).forEach(task -> responses.addAll(task.resultNow()));
     }
@@ -233,10 +230,9 @@ class RequestTest {
   /** Repeats a request until it has timed out after it was sent, rather than while connecting. */
   private void timeOutAfterSending(NettyRequestChannel channel) {
     await()
-        .untilAsserted(
-            () ->
-                assertFailed(
-                    channel.request(new byte[1], Duration.ofMillis(100)), Reason.TIMED_OUT, true));
+        .untilAsserted(() ->
+            assertFailed(
+                channel.request(new byte[1], Duration.ofMillis(100)), Reason.TIMED_OUT, true));
     await().until(() -> !unanswered.isEmpty());
   }
 
@@ -513,13 +509,12 @@ class RequestTest {
   @Test
   void controlRequestsPassWhenForwardedRequestsHaveReachedEveryLimit() {
     List<TestNode> nodes =
-        membersWith(
-            config ->
-                config.withLimits(
-                    config
-                        .limits()
-                        .withMaxClients(1)
-                        .withRequests(new TransportLimits.Requests(64, 2, 2, 1 << 20, 1 << 20))));
+        membersWith(config ->
+            config.withLimits(
+                config
+                    .limits()
+                    .withMaxClients(1)
+                    .withRequests(new TransportLimits.Requests(64, 2, 2, 1 << 20, 1 << 20))));
     NettyTransport member = nodes.getFirst().transport;
     List<CompletableFuture<byte[]>> stuck =
         List.of(sendOneByteToNode2(nodes.getFirst()), sendOneByteToNode2(nodes.getFirst()));

@@ -232,12 +232,11 @@ class TlsTest {
     String reason =
         "the certificate belongs to node n2 of cluster 'test', expected node n3 of cluster 'test'";
     await()
-        .untilAsserted(
-            () ->
-                assertThat(log.text())
-                    .contains("n1: cannot use n3=127.0.0.1:" + second.port() + ": " + reason)
-                    .containsPattern(
-                        "n2: was refused by node n1 of cluster 'test' at [0-9.:]+: " + reason));
+        .untilAsserted(() ->
+            assertThat(log.text())
+                .contains("n1: cannot use n3=127.0.0.1:" + second.port() + ": " + reason)
+                .containsPattern(
+                    "n2: was refused by node n1 of cluster 'test' at [0-9.:]+: " + reason));
   }
 
   @Test
@@ -401,11 +400,10 @@ class TlsTest {
     Security client = clientCertificate("ops");
     Files.writeString(directory.resolve("n1.pem"), "-----BEGIN CERTIFICATE-----\nhalf");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(log.text())
-                    .contains("the changed certificates are not used: ")
-                    .contains("n1.pem has no certificate"));
+        .untilAsserted(() ->
+            assertThat(log.text())
+                .contains("the changed certificates are not used: ")
+                .contains("n1.pem has no certificate"));
     assertThat(sendRequest(node, client)).hasSize(3);
   }
 

@@ -60,16 +60,15 @@ public final class BulkStarter<I, O extends @Nullable Object> {
         String id = prefix + "-" + i;
         I input = inputs.apply(i);
         slots.acquire();
-        threads.execute(
-            () -> {
-              try {
-                afterStart.accept(client.start(type, id, input));
-              } catch (RuntimeException e) {
-                failure.compareAndSet(null, e);
-              } finally {
-                slots.release();
-              }
-            });
+        threads.execute(() -> {
+          try {
+            afterStart.accept(client.start(type, id, input));
+          } catch (RuntimeException e) {
+            failure.compareAndSet(null, e);
+          } finally {
+            slots.release();
+          }
+        });
       }
     }
     RuntimeException failed = failure.get();

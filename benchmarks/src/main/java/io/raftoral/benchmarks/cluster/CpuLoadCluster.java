@@ -210,14 +210,13 @@ public final class CpuLoadCluster implements AutoCloseable {
 
     private Callers(Function<String, WorkflowHandle<String>> start, int count) {
       for (int i = 0; i < count; i++) {
-        threads.execute(
-            () -> {
-              try {
-                call(start);
-              } catch (RuntimeException failed) {
-                failure.compareAndSet(null, failed);
-              }
-            });
+        threads.execute(() -> {
+          try {
+            call(start);
+          } catch (RuntimeException failed) {
+            failure.compareAndSet(null, failed);
+          }
+        });
       }
     }
 

@@ -64,11 +64,10 @@ final class HeapMap implements MapState {
     undumpedBytes += bytes;
     if (undumpedBytes >= dumpBytes && dumping.compareAndSet(false, true)) {
       undumpedBytes = 0;
-      dumper.execute(
-          () -> {
-            dump(index);
-            dumping.set(false);
-          });
+      dumper.execute(() -> {
+        dump(index);
+        dumping.set(false);
+      });
     }
   }
 

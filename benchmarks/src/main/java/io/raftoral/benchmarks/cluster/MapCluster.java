@@ -151,10 +151,9 @@ public final class MapCluster implements Workload.Paced {
     setListener((numbers, completedCount) -> completed.release(completedCount));
     Group leaderGroup = groupsOnLeaders()[0];
     ProposalListener refusals =
-        new Refusals(
-            () -> {
-              throw new IllegalStateException("a single assignment was rejected");
-            });
+        new Refusals(() -> {
+          throw new IllegalStateException("a single assignment was rejected");
+        });
     try {
       for (int i = 0; i < count; i++) {
         Thread.sleep(pause);

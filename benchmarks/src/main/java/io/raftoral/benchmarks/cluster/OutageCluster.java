@@ -103,14 +103,13 @@ public final class OutageCluster implements AutoCloseable {
   public Map<String, List<Step>> since(long nanos) {
     Map<String, List<Step>> recent = new HashMap<>();
     synchronized (steps) {
-      steps.forEach(
-          (workflow, all) ->
-              recent.put(
-                  workflow,
-                  all.stream()
-                      .filter(step -> step.nanos() - nanos >= 0)
-                      .sorted((a, b) -> Long.compare(a.nanos(), b.nanos()))
-                      .toList()));
+      steps.forEach((workflow, all) ->
+          recent.put(
+              workflow,
+              all.stream()
+                  .filter(step -> step.nanos() - nanos >= 0)
+                  .sorted((a, b) -> Long.compare(a.nanos(), b.nanos()))
+                  .toList()));
     }
     return recent;
   }

@@ -170,11 +170,10 @@ public final class ServiceCluster implements AutoCloseable {
 
   public CompletableFuture<Optional<Status>> status(int node) {
     return send(node, Verb.STATUS, "")
-        .thenApply(
-            json ->
-                json.equals(Ending.UNANSWERED.name())
-                    ? Optional.empty()
-                    : Optional.of(JsonMapper.shared().readValue(json, Status.class)));
+        .thenApply(json ->
+            json.equals(Ending.UNANSWERED.name())
+                ? Optional.empty()
+                : Optional.of(JsonMapper.shared().readValue(json, Status.class)));
   }
 
   public int leader() {
@@ -203,12 +202,11 @@ public final class ServiceCluster implements AutoCloseable {
   /** Kills a node. Its pending calls end at once, as if their connections were reset. */
   public void kill(int node) {
     process(node).kill();
-    pending.forEach(
-        (id, response) -> {
-          if (id.startsWith(node + "/")) {
-            response.complete(Ending.UNANSWERED.name());
-          }
-        });
+    pending.forEach((id, response) -> {
+      if (id.startsWith(node + "/")) {
+        response.complete(Ending.UNANSWERED.name());
+      }
+    });
   }
 
   public InjectedDelay disk(int node) {

@@ -82,19 +82,18 @@ public final class ServiceNode {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       String[] words = line.split(" ", 3);
-      Thread.startVirtualThread(
-          () -> {
-            Object response;
-            try {
-              response = service.apply(Verb.valueOf(words[1]), words[2]);
-            } catch (WorkflowFailedException _) {
-              response = Ending.FAILED;
-            } catch (RuntimeException e) {
-              System.err.println(words[1] + " " + words[2] + ": " + e);
-              response = Ending.UNANSWERED;
-            }
-            System.out.println(words[0] + " " + response);
-          });
+      Thread.startVirtualThread(() -> {
+        Object response;
+        try {
+          response = service.apply(Verb.valueOf(words[1]), words[2]);
+        } catch (WorkflowFailedException _) {
+          response = Ending.FAILED;
+        } catch (RuntimeException e) {
+          System.err.println(words[1] + " " + words[2] + ": " + e);
+          response = Ending.UNANSWERED;
+        }
+        System.out.println(words[0] + " " + response);
+      });
     }
   }
 

@@ -45,11 +45,10 @@ final class StoredMap implements MapState {
     unflushedBytes += bytes;
     if (unflushedBytes >= FLUSH_BYTES) {
       unflushedBytes = 0;
-      flusher.execute(
-          () -> {
-            store.flush();
-            durableIndex = Math.max(durableIndex, index);
-          });
+      flusher.execute(() -> {
+        store.flush();
+        durableIndex = Math.max(durableIndex, index);
+      });
     }
   }
 

@@ -189,17 +189,15 @@ final class CheckpointsCommand extends InProcessCommand {
             Comparator.comparing((Setup each) -> each.log() != LogStoreType.SEGMENTS)
                 .thenComparingInt(Setup::groups));
     List<Double> baseline = Objects.requireNonNull(rates.remove(base));
-    rates.forEach(
-        (setup, setupRates) -> {
-          List<String> ratios = new ArrayList<>();
-          for (int i = 0; i < outstanding.size(); i++) {
-            ratios.add(
-                String.format(
-                    "%.2f at %d", setupRates.get(i) / baseline.get(i), outstanding.get(i)));
-          }
-          String pair = name(setup) + " against " + name(base);
-          print("", pair + ", ops/s: " + String.join(", ", ratios) + " outstanding.");
-        });
+    rates.forEach((setup, setupRates) -> {
+      List<String> ratios = new ArrayList<>();
+      for (int i = 0; i < outstanding.size(); i++) {
+        ratios.add(
+            String.format("%.2f at %d", setupRates.get(i) / baseline.get(i), outstanding.get(i)));
+      }
+      String pair = name(setup) + " against " + name(base);
+      print("", pair + ", ops/s: " + String.join(", ", ratios) + " outstanding.");
+    });
   }
 
   private void report(

@@ -112,10 +112,8 @@ final class LimitsCommand extends InProcessCommand {
       List<Sample> limited = each.getValue();
       double[] ratios =
           IntStream.range(0, rounds)
-              .mapToDouble(
-                  round ->
-                      cpuMicros(List.of(limited.get(round)))
-                          / cpuMicros(List.of(unlimited.get(round))))
+              .mapToDouble(round ->
+                  cpuMicros(List.of(limited.get(round))) / cpuMicros(List.of(unlimited.get(round))))
               .sorted()
               .toArray();
       double perSecond = 1e9 / perEffect(limited, sample -> sample.usage().nanos());

@@ -194,9 +194,8 @@ final class OutagesCommand extends MeasuringCommand {
     while (System.nanoTime() - faultNanos < TIMEOUT_MS * NANOS_PER_MS
         && (System.nanoTime() - faultNanos < WATCH_MS * NANOS_PER_MS
             || steps.values().stream()
-                .anyMatch(
-                    workflowSteps ->
-                        workflowSteps.stream().noneMatch(step -> step.node() != victim)))) {
+                .anyMatch(workflowSteps ->
+                    workflowSteps.stream().noneMatch(step -> step.node() != victim)))) {
       Thread.sleep(50);
       steps = cluster.since(faultNanos);
     }

@@ -148,16 +148,14 @@ final class SlowNodeScenarios {
           var _ =
               cluster
                   .call()
-                  .thenAccept(
-                      reply -> {
-                        switch (reply.ending()) {
-                          case OK -> loop.completed(number);
-                          case FAILED, UNANSWERED -> loop.refused();
-                          case WRONG ->
-                              loop.failed(
-                                  new IllegalStateException("a call returned a wrong result"));
-                        }
-                      });
+                  .thenAccept(reply -> {
+                    switch (reply.ending()) {
+                      case OK -> loop.completed(number);
+                      case FAILED, UNANSWERED -> loop.refused();
+                      case WRONG ->
+                          loop.failed(new IllegalStateException("a call returned a wrong result"));
+                    }
+                  });
         };
     return new ClosedLoop(callers, call).run(warmSeconds, seconds).perSecond();
   }

@@ -109,14 +109,13 @@ public final class ComparisonReport {
       summaries.stream()
           .map(Summary::outstanding)
           .distinct()
-          .forEach(
-              load ->
-                  chart.panel(
-                      String.format("%s, %,d %s", operation.title(), load, operation.load()),
-                      summaries.stream()
-                          .filter(each -> each.outstanding() == load)
-                          .map(ComparisonReport::bar)
-                          .toList()));
+          .forEach(load ->
+              chart.panel(
+                  String.format("%s, %,d %s", operation.title(), load, operation.load()),
+                  summaries.stream()
+                      .filter(each -> each.outstanding() == load)
+                      .map(ComparisonReport::bar)
+                      .toList()));
     }
     return chart.svg();
   }

@@ -112,14 +112,13 @@ public final class Postgres implements AutoCloseable {
       }
     }
     return Trial.findProgram(name, directories.stream())
-        .orElseThrow(
-            () ->
-                new UnavailableException(
-                    "PostgreSQL's "
-                        + name
-                        + " was not found on the PATH or under "
-                        + DEBIAN
-                        + "; install it, on Debian with: apt install postgresql"))
+        .orElseThrow(() ->
+            new UnavailableException(
+                "PostgreSQL's "
+                    + name
+                    + " was not found on the PATH or under "
+                    + DEBIAN
+                    + "; install it, on Debian with: apt install postgresql"))
         .toString();
   }
 

@@ -59,22 +59,20 @@ public final class ReplicatedReport {
     lines.add(
         format.formatted(
             "phase", "system", "orders/s", "p50 ms", "p99 ms", "retried", "failed", "unanswered"));
-    phases.forEach(
-        (phase, systems) ->
-            systems.forEach(
-                (system, windows) -> {
-                  List<Object> cells = new ArrayList<>(List.of(phase, system));
-                  for (String field : List.of("perSecond", "p50Ms", "p99Ms")) {
-                    BarChart.Bar bar = bar(system, windows, field);
-                    cells.add(
-                        "%,.0f".formatted(bar.value())
-                            + (windows.size() > 1 ? " (" + bar.note() + ")" : ""));
-                  }
-                  for (String field : List.of("retried", "failed", "unanswered")) {
-                    cells.add((long) bar(system, windows, field).high());
-                  }
-                  lines.add(format.formatted(cells.toArray()));
-                }));
+    phases.forEach((phase, systems) ->
+        systems.forEach((system, windows) -> {
+          List<Object> cells = new ArrayList<>(List.of(phase, system));
+          for (String field : List.of("perSecond", "p50Ms", "p99Ms")) {
+            BarChart.Bar bar = bar(system, windows, field);
+            cells.add(
+                "%,.0f".formatted(bar.value())
+                    + (windows.size() > 1 ? " (" + bar.note() + ")" : ""));
+          }
+          for (String field : List.of("retried", "failed", "unanswered")) {
+            cells.add((long) bar(system, windows, field).high());
+          }
+          lines.add(format.formatted(cells.toArray()));
+        }));
     return lines;
   }
 
@@ -84,15 +82,14 @@ public final class ReplicatedReport {
         new BarChart(
             "Order workflows on three nodes",
             List.of("Bars are medians, and lines are ranges. Each panel has its own scale."));
-    phases.forEach(
-        (phase, systems) -> {
-          if (phase.endsWith(ReplicatedTrial.CLOSED_LOOP)) {
-            chart.panel("Orders/s, " + phase + " (higher is better)", bars(systems, "perSecond"));
-          } else {
-            chart.panel("p50 in ms, " + phase + " (lower is better)", bars(systems, "p50Ms"));
-            chart.panel("p99 in ms, " + phase + " (lower is better)", bars(systems, "p99Ms"));
-          }
-        });
+    phases.forEach((phase, systems) -> {
+      if (phase.endsWith(ReplicatedTrial.CLOSED_LOOP)) {
+        chart.panel("Orders/s, " + phase + " (higher is better)", bars(systems, "perSecond"));
+      } else {
+        chart.panel("p50 in ms, " + phase + " (lower is better)", bars(systems, "p50Ms"));
+        chart.panel("p99 in ms, " + phase + " (lower is better)", bars(systems, "p99Ms"));
+      }
+    });
     return chart.svg();
   }
 

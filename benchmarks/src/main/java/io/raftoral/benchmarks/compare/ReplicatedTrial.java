@@ -64,26 +64,24 @@ public final class ReplicatedTrial implements Workload {
   /** Runs a {@link TrialPlan}, prints the results, and exits. */
   public static void main(String[] arguments, ReplicatedSystem.Factory factory) {
     TrialPlan plan = TrialPlan.parse(arguments);
-    Trial.exitAfter(
-        () -> {
-          PrivateNetwork network = PrivateNetwork.ofParent(ReplicatedSystem.NODES.size());
-          // Every link between nodes ends at one of these two.
-          network.delayLinks(1, ONE_WAY_MS, plan.directory());
-          network.delayLinks(2, ONE_WAY_MS, plan.directory());
-          try (var trial = new ReplicatedTrial(factory.start(plan.directory(), network))) {
-            if (plan.variant().equals(COLD_ONLY)) {
-              trial.awaitHealthy();
-              double perSecond =
-                  trial.run(plan.outstanding(), 0, plan.prewarmSeconds()).perSecond();
-              System.out.printf(Locale.ROOT, "%.0f orders/s when cold%n", perSecond);
-              return plan;
-            }
-            trial.measureThroughput(plan);
-            trial.measureLatency(
-                Integer.parseInt(plan.variant()), Duration.ofSeconds((long) plan.seconds()));
-          }
+    Trial.exitAfter(() -> {
+      PrivateNetwork network = PrivateNetwork.ofParent(ReplicatedSystem.NODES.size());
+      // Every link between nodes ends at one of these two.
+      network.delayLinks(1, ONE_WAY_MS, plan.directory());
+      network.delayLinks(2, ONE_WAY_MS, plan.directory());
+      try (var trial = new ReplicatedTrial(factory.start(plan.directory(), network))) {
+        if (plan.variant().equals(COLD_ONLY)) {
+          trial.awaitHealthy();
+          double perSecond = trial.run(plan.outstanding(), 0, plan.prewarmSeconds()).perSecond();
+          System.out.printf(Locale.ROOT, "%.0f orders/s when cold%n", perSecond);
           return plan;
-        });
+        }
+        trial.measureThroughput(plan);
+        trial.measureLatency(
+            Integer.parseInt(plan.variant()), Duration.ofSeconds((long) plan.seconds()));
+      }
+      return plan;
+    });
   }
 
   /** Returns a generous limit for the duration of a trial. */
@@ -203,20 +201,18 @@ public final class ReplicatedTrial implements Workload {
   CompletableFuture<Ending> order() {
     long number = orders.incrementAndGet();
     CompletableFuture<Ending> result = new CompletableFuture<>();
-    Thread.startVirtualThread(
-        () -> {
-          for (int attempt = 0; !result.isDone(); attempt++) {
-            List<Integer> nodes = liveNodes;
-            Ending ending =
-                attempt(nodes.get(Math.floorMod(number + attempt, nodes.size())), number);
-            if (ending == Ending.UNANSWERED) {
-              retried.addAndGet(attempt == 0 ? 1 : 0);
-              LockSupport.parkNanos(RETRY_DELAY.toNanos());
-            } else {
-              result.complete(ending);
-            }
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      for (int attempt = 0; !result.isDone(); attempt++) {
+        List<Integer> nodes = liveNodes;
+        Ending ending = attempt(nodes.get(Math.floorMod(number + attempt, nodes.size())), number);
+        if (ending == Ending.UNANSWERED) {
+          retried.addAndGet(attempt == 0 ? 1 : 0);
+          LockSupport.parkNanos(RETRY_DELAY.toNanos());
+        } else {
+          result.complete(ending);
+        }
+      }
+    });
     return result.completeOnTimeout(Ending.UNANSWERED, ORDER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 

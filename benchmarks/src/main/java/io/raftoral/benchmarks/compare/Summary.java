@@ -37,9 +37,8 @@ record Summary(SystemSetup system, int outstanding, List<Figures> rounds) {
       for (SystemSetup system : SystemSetup.ALL) {
         List<Figures> rounds =
             results.stream()
-                .filter(
-                    each ->
-                        each.system().equals(system) && each.figures().outstanding() == outstanding)
+                .filter(each ->
+                    each.system().equals(system) && each.figures().outstanding() == outstanding)
                 .map(RoundResult::figures)
                 .toList();
         if (system.operation() == operation && !rounds.isEmpty()) {

@@ -54,13 +54,12 @@ public record SystemSetup(
     return ALL.stream()
         .filter(each -> each.name().equals(name.toLowerCase(Locale.ROOT)))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown system \""
-                        + name
-                        + "\"; valid systems are "
-                        + String.join(", ", ALL.stream().map(SystemSetup::name).toList())));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown system \""
+                    + name
+                    + "\"; valid systems are "
+                    + String.join(", ", ALL.stream().map(SystemSetup::name).toList())));
   }
 
   public boolean isRaftoral() {

@@ -74,13 +74,12 @@ public final class Trial {
   /** Runs a {@link TrialPlan}, prints the result, and exits: some systems leave threads behind. */
   public static void main(String[] arguments, Factory factory) {
     TrialPlan plan = TrialPlan.parse(arguments);
-    exitAfter(
-        () -> {
-          try (Workload workload = factory.start(plan)) {
-            measure(plan, workload, System.out);
-          }
-          return plan;
-        });
+    exitAfter(() -> {
+      try (Workload workload = factory.start(plan)) {
+        measure(plan, workload, System.out);
+      }
+      return plan;
+    });
   }
 
   static void exitAfter(Callable<?> trial) {

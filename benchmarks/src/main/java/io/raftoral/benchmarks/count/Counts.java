@@ -20,11 +20,9 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
   /** A line for each step and cost, with tabs: {@code lone-effect syncs 3.00}. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
-    each.forEach(
-        (step, costs) ->
-            costs.forEach(
-                (cost, count) ->
-                    lines.add(String.format(Locale.ROOT, "%s\t%s\t%.2f", step, cost, count))));
+    each.forEach((step, costs) ->
+        costs.forEach((cost, count) ->
+            lines.add(String.format(Locale.ROOT, "%s\t%s\t%.2f", step, cost, count))));
     return lines;
   }
 
@@ -49,41 +47,36 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
   /** Returns only the reproducible counts. */
   public Counts reproducible() {
     Map<CountedStep, Map<Cost, Double>> reproducible = new EnumMap<>(CountedStep.class);
-    each.forEach(
-        (step, costs) -> {
-          Map<Cost, Double> reproducibleCosts = new EnumMap<>(costs);
-          reproducibleCosts.keySet().removeIf(cost -> !cost.isReproducible(step));
-          reproducible.put(step, reproducibleCosts);
-        });
+    each.forEach((step, costs) -> {
+      Map<Cost, Double> reproducibleCosts = new EnumMap<>(costs);
+      reproducibleCosts.keySet().removeIf(cost -> !cost.isReproducible(step));
+      reproducible.put(step, reproducibleCosts);
+    });
     return new Counts(reproducible);
   }
 
   /** Returns the element-wise minimum. */
   public Counts min(Counts other) {
     Map<CountedStep, Map<Cost, Double>> min = new EnumMap<>(CountedStep.class);
-    each.forEach(
-        (step, costs) -> {
-          Map<Cost, Double> lower = new EnumMap<>(costs);
-          lower.replaceAll((cost, count) -> Math.min(count, other.of(step, cost).orElse(count)));
-          min.put(step, lower);
-        });
+    each.forEach((step, costs) -> {
+      Map<Cost, Double> lower = new EnumMap<>(costs);
+      lower.replaceAll((cost, count) -> Math.min(count, other.of(step, cost).orElse(count)));
+      min.put(step, lower);
+    });
     return new Counts(min);
   }
 
   /** Describes each count in both sets that grew by more than its {@link Cost#tolerance}. */
   public List<String> regressionsSince(Counts before) {
     List<String> regressions = new ArrayList<>();
-    before.each.forEach(
-        (step, costs) ->
-            costs.forEach(
-                (cost, old) -> {
-                  double now = of(step, cost).orElse(old);
-                  if (now > old * (1 + cost.tolerance()) + EPSILON) {
-                    regressions.add(
-                        String.format(
-                            Locale.ROOT, "%s: %s %,.1f instead of %,.1f", step, cost, now, old));
-                  }
-                }));
+    before.each.forEach((step, costs) ->
+        costs.forEach((cost, old) -> {
+          double now = of(step, cost).orElse(old);
+          if (now > old * (1 + cost.tolerance()) + EPSILON) {
+            regressions.add(
+                String.format(Locale.ROOT, "%s: %s %,.1f instead of %,.1f", step, cost, now, old));
+          }
+        }));
     return regressions;
   }
 }

@@ -79,11 +79,10 @@ enum GrowthCase {
       case QUEUED_RUNS -> {}
       case COMPENSATIONS -> {
         try {
-          context.saga(
-              saga -> {
-                items.forEach(_ -> saga.compensateWith(step::call));
-                throw new ArithmeticException();
-              });
+          context.saga(saga -> {
+            items.forEach(_ -> saga.compensateWith(step::call));
+            throw new ArithmeticException();
+          });
         } catch (ArithmeticException _) {
           // The saga is compensated.
         }

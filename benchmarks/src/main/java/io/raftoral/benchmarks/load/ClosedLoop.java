@@ -302,14 +302,13 @@ public final class ClosedLoop {
   /** Reports the outcome of {@code operation} when it completes. */
   public void endsWith(long number, CompletionStage<?> operation) {
     var _ =
-        operation.whenComplete(
-            (result, problem) -> {
-              if (problem == null) {
-                completed(number);
-              } else {
-                failed(problem);
-              }
-            });
+        operation.whenComplete((result, problem) -> {
+          if (problem == null) {
+            completed(number);
+          } else {
+            failed(problem);
+          }
+        });
   }
 
   private int slot(long number) {

@@ -30,21 +30,18 @@ public final class OpenLoop<R> implements AutoCloseable {
   public OpenLoop(int perSecond, Supplier<CompletableFuture<R>> operation) {
     long periodNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
     generator =
-        thread.submit(
-            () -> {
-              for (long nextNanos = System.nanoTime();
-                  !thread.isShutdown();
-                  nextNanos += periodNanos) {
-                long dueNanos = nextNanos;
-                Thread.sleep(Duration.ofNanos(dueNanos - System.nanoTime()));
-                byStartNanos.put(
-                    dueNanos,
-                    operation
-                        .get()
-                        .thenApply(result -> new Sample<>(result, System.nanoTime() - dueNanos)));
-              }
-              return null;
-            });
+        thread.submit(() -> {
+          for (long nextNanos = System.nanoTime(); !thread.isShutdown(); nextNanos += periodNanos) {
+            long dueNanos = nextNanos;
+            Thread.sleep(Duration.ofNanos(dueNanos - System.nanoTime()));
+            byStartNanos.put(
+                dueNanos,
+                operation
+                    .get()
+                    .thenApply(result -> new Sample<>(result, System.nanoTime() - dueNanos)));
+          }
+          return null;
+        });
   }
 
   /** Waits for the operations that were started between two values of {@link System#nanoTime}. */

@@ -16,14 +16,13 @@ public class StartupCheckout {
   public record Order(String id, int cents) {}
 
   public String run(Order order) {
-    return Workflow.saga(
-        saga -> {
-          saga.compensateWith(() -> refund(order));
-          String receipt = charge(order);
-          status = "PAID";
-          Workflow.sleep(Duration.ofSeconds(2));
-          return receipt;
-        });
+    return Workflow.saga(saga -> {
+      saga.compensateWith(() -> refund(order));
+      String receipt = charge(order);
+      status = "PAID";
+      Workflow.sleep(Duration.ofSeconds(2));
+      return receipt;
+    });
   }
 
   @SideEffect(timeout = "10s")

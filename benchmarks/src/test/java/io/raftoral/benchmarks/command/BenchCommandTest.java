@@ -116,11 +116,10 @@ class BenchCommandTest {
 
     assertThat(results())
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.path("steps_per_s").asDouble()).isPositive();
-              assertThat(each.path("cpu_us_per_step").asDouble()).isPositive();
-            });
+        .satisfies(each -> {
+          assertThat(each.path("steps_per_s").asDouble()).isPositive();
+          assertThat(each.path("cpu_us_per_step").asDouble()).isPositive();
+        });
   }
 
   @Test
@@ -180,12 +179,11 @@ class BenchCommandTest {
     runSuccessfully("recovery --mib 1 --election-timeout-ms 300");
     assertThat(results())
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.path("killed_node_ms").asLong()).isPositive();
-              assertThat(each.path("missed_all_ms").asLong()).isPositive();
-              assertThat(each.path("state_bytes").asLong()).isGreaterThan(1 << 20);
-            });
+        .satisfies(each -> {
+          assertThat(each.path("killed_node_ms").asLong()).isPositive();
+          assertThat(each.path("missed_all_ms").asLong()).isPositive();
+          assertThat(each.path("state_bytes").asLong()).isGreaterThan(1 << 20);
+        });
   }
 
   @Test
@@ -204,12 +202,11 @@ class BenchCommandTest {
 
     assertThat(results())
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.path("system").asString()).isEqualTo("raftoral");
-              assertThat(each.path("outstanding").asInt()).isEqualTo(16);
-              assertThat(each.path("cores").asDouble()).isPositive();
-            });
+        .satisfies(each -> {
+          assertThat(each.path("system").asString()).isEqualTo("raftoral");
+          assertThat(each.path("outstanding").asInt()).isEqualTo(16);
+          assertThat(each.path("cores").asDouble()).isPositive();
+        });
 
     assertThat(bench("compare --from", json().toString(), "--chart", chart.toString())).isZero();
     assertThat(chart).content().contains("<svg");
@@ -226,11 +223,10 @@ class BenchCommandTest {
 
     assertThat(results())
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.path("system").asString()).isEqualTo(system);
-              assertThat(each.path("outstanding").asInt()).isEqualTo(4);
-            });
+        .satisfies(each -> {
+          assertThat(each.path("system").asString()).isEqualTo(system);
+          assertThat(each.path("outstanding").asInt()).isEqualTo(4);
+        });
   }
 
   @Test

@@ -57,19 +57,17 @@ class WorkersCommandIT {
         Files.readAllLines(json).stream().map(JsonMapper.shared()::readTree).toList();
     assertThat(figures).hasSize(6);
     assertThat(figures.subList(0, 4))
-        .allSatisfy(
-            each -> {
-              assertThat(each.path("tasks_per_s").asDouble()).isPositive();
-              assertThat(each.path("node_cpu_us_per_task").asDouble()).isPositive();
-            })
+        .allSatisfy(each -> {
+          assertThat(each.path("tasks_per_s").asDouble()).isPositive();
+          assertThat(each.path("node_cpu_us_per_task").asDouble()).isPositive();
+        })
         .extracting(each -> each.path("task_ms").asInt(), each -> each.path("workers").asInt())
         .containsExactly(tuple(10, 1), tuple(10, 2), tuple(10, 4), tuple(0, 4));
     assertThat(figures.subList(4, 6))
-        .allSatisfy(
-            each -> {
-              assertThat(each.path("local_p50_ms").asDouble()).isPositive();
-              assertThat(each.path("task_p50_ms").asDouble()).isPositive();
-            })
+        .allSatisfy(each -> {
+          assertThat(each.path("local_p50_ms").asDouble()).isPositive();
+          assertThat(each.path("task_p50_ms").asDouble()).isPositive();
+        })
         .extracting(each -> each.path("owner").asString())
         .containsExactly("leader", "follower");
     assertThat(out.toString()).contains("speedup", "added");

@@ -35,10 +35,9 @@ class ComparisonReportTest {
   void tablesShowTheMedianTheRangeAndTheRatioToRaftoral() {
     List<String> lines = new ComparisonReport(RESULTS).tables();
     assertThat(lines)
-        .anySatisfy(
-            line ->
-                assertThat(line)
-                    .contains("Raftoral", " 300 ", "200-1,000", "1.00", " 77 ", " 65 ", "2/3"))
+        .anySatisfy(line ->
+            assertThat(line)
+                .contains("Raftoral", " 300 ", "200-1,000", "1.00", " 77 ", " 65 ", "2/3"))
         .anySatisfy(line -> assertThat(line).contains("Aeron Cluster", " 95 ", "90-100", "0.32"))
         .anySatisfy(line -> assertThat(line).contains("Workflow steps/s"))
         .anySatisfy(line -> assertThat(line).contains("Restate: 1 node"));

@@ -20,15 +20,14 @@ class ReplicatedTrialTest {
   void retriesAnOrderOnTheNextNodeWithTheSameNumber() {
     List<String> attempts = new CopyOnWriteArrayList<>();
     ReplicatedTrial trial =
-        trial(
-            (node, number) -> {
-              attempts.add(number + " on " + node);
-              return switch (node) {
-                case 2 -> throw new IllegalStateException("connection refused");
-                case 3 -> Ending.UNANSWERED;
-                default -> Ending.OK;
-              };
-            });
+        trial((node, number) -> {
+          attempts.add(number + " on " + node);
+          return switch (node) {
+            case 2 -> throw new IllegalStateException("connection refused");
+            case 3 -> Ending.UNANSWERED;
+            default -> Ending.OK;
+          };
+        });
 
     assertThat(trial.order().join()).isEqualTo(Ending.OK);
     assertThat(attempts).containsExactly("1 on 2", "1 on 3", "1 on 1");

@@ -34,11 +34,10 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
     boolean canProceed =
         replicas.stream()
             .map(RunReplica::state)
-            .anyMatch(
-                state ->
-                    state == RunReplica.State.ACTIVE
-                        || state == RunReplica.State.ASLEEP
-                        || state == RunReplica.State.ENDED);
+            .anyMatch(state ->
+                state == RunReplica.State.ACTIVE
+                    || state == RunReplica.State.ASLEEP
+                    || state == RunReplica.State.ENDED);
     return new BlockedNotice(
         id,
         canProceed

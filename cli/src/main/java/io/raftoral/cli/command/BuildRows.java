@@ -42,11 +42,10 @@ final class BuildRows {
     }
     nodesByBuild.forEach(
         (build, nodes) -> screen.line("Build " + build + ": " + String.join(", ", nodes)));
-    checks.forEach(
-        (node, build) ->
-            screen.line(
-                "Replay check of " + node + ": " + describe(build),
-                build.regressions() > 0 ? Tone.BAD : Tone.PLAIN));
+    checks.forEach((node, build) ->
+        screen.line(
+            "Replay check of " + node + ": " + describe(build),
+            build.regressions() > 0 ? Tone.BAD : Tone.PLAIN));
     for (BuildStatus.PendingMarker marker : markers) {
       screen.line(
           "Marker \"%s\" of %s version %s waits for %s"

@@ -146,15 +146,14 @@ final class CreateScheduleCommand implements Callable<Integer> {
       return Stream.of(OverlapPolicy.values())
           .filter(policy -> policy.name().equalsIgnoreCase(text.replace('-', '_')))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new TypeConversionException(
-                      "\""
-                          + text
-                          + "\" is not one of "
-                          + Stream.of(OverlapPolicy.values())
-                              .map(ScheduleRows::overlap)
-                              .collect(Collectors.joining(", "))));
+          .orElseThrow(() ->
+              new TypeConversionException(
+                  "\""
+                      + text
+                      + "\" is not one of "
+                      + Stream.of(OverlapPolicy.values())
+                          .map(ScheduleRows::overlap)
+                          .collect(Collectors.joining(", "))));
     }
   }
 

@@ -78,13 +78,12 @@ final class DescribeCommand implements Callable<Integer> {
               .put("scheduler", scheduling.name().toLowerCase(Locale.ROOT))
               .put("edition", edition);
       ArrayNode array = json.putArray("warnings");
-      warnings.forEach(
-          each ->
-              array
-                  .addObject()
-                  .put("kind", each.kind())
-                  .put("message", each.message())
-                  .put("count", each.count()));
+      warnings.forEach(each ->
+          array
+              .addObject()
+              .put("kind", each.kind())
+              .put("message", each.message())
+              .put("count", each.count()));
       screen.line(Json.text(json));
     } else {
       boolean isFailing =
@@ -188,13 +187,12 @@ final class DescribeCommand implements Callable<Integer> {
           .add(divergence.node() + " at " + Times.seconds(divergence.at()));
     }
     // The message is usually the same on all nodes, and repeats the problem of a blocked run.
-    nodesByDivergence.forEach(
-        (message, where) ->
-            details.add(
-                "diverged",
-                "on "
-                    + String.join(", ", where)
-                    + (message.equals(runDescription.problem()) ? "" : ": " + message)));
+    nodesByDivergence.forEach((message, where) ->
+        details.add(
+            "diverged",
+            "on "
+                + String.join(", ", where)
+                + (message.equals(runDescription.problem()) ? "" : ": " + message)));
     details.add("checkpoints", checkpoints(runDescription));
     details.print(screen);
     String shownId = runDescription.summary().workflowId();

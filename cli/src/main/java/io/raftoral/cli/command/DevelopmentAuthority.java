@@ -176,11 +176,9 @@ final class DevelopmentAuthority {
       throws CertificateProblemException {
     GeneralName[] names =
         hosts.stream()
-            .map(
-                host ->
-                    new GeneralName(
-                        IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName,
-                        host))
+            .map(host ->
+                new GeneralName(
+                    IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
             .toArray(GeneralName[]::new);
     ExtendedKeyUsage server = new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth);
     return issue(file, hosts.getFirst(), new GeneralNames(names), server, lifetime);

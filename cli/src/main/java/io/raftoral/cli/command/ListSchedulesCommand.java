@@ -37,10 +37,8 @@ final class ListSchedulesCommand implements Callable<Integer> {
     if (client.json()) {
       ObjectNode json = Json.object();
       ArrayNode array = json.putArray("schedules");
-      schedules.forEach(
-          schedule ->
-              array.add(
-                  ScheduleRows.json(schedule, warnings.getOrDefault(schedule.id(), List.of()))));
+      schedules.forEach(schedule ->
+          array.add(ScheduleRows.json(schedule, warnings.getOrDefault(schedule.id(), List.of()))));
       screen.line(Json.text(json));
     } else if (schedules.isEmpty()) {
       screen.line("no schedules");

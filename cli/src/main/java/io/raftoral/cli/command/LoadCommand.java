@@ -134,11 +134,10 @@ final class LoadCommand implements Callable<Integer> {
     CompletableFuture<Boolean> reported = new CompletableFuture<>();
     // After Ctrl-C, the JVM exits as soon as this hook returns.
     Thread hook =
-        new Thread(
-            () -> {
-              main.interrupt();
-              reported.completeOnTimeout(false, 5, TimeUnit.SECONDS).join();
-            });
+        new Thread(() -> {
+          main.interrupt();
+          reported.completeOnTimeout(false, 5, TimeUnit.SECONDS).join();
+        });
     Runtime.getRuntime().addShutdownHook(hook);
     ObjectNode report = Json.object().put("type", type).put("idPrefix", idPrefix);
     LoadStatistics statistics = new LoadStatistics(screen);
@@ -218,9 +217,8 @@ final class LoadCommand implements Callable<Integer> {
         ? "none"
         : numbers
             .propertyStream()
-            .map(
-                each ->
-                    String.format(Locale.ROOT, format, each.getKey(), each.getValue().asDouble()))
+            .map(each ->
+                String.format(Locale.ROOT, format, each.getKey(), each.getValue().asDouble()))
             .collect(Collectors.joining(", "));
   }
 }

@@ -50,17 +50,16 @@ record LoadGenerator(long count, long durationNanos, double rate, int concurrenc
             number == 1
                 ? startFirst(starter, id, input)
                 : () -> starter.apply(id, input.json()).run();
-        Thread.startVirtualThread(
-            () -> {
-              try {
-                call.run();
-                statistics.onSuccess(dueNanos);
-              } catch (RuntimeException e) {
-                statistics.onError(dueNanos, id + " (input line " + input.number() + ")", e);
-              } finally {
-                permits.release();
-              }
-            });
+        Thread.startVirtualThread(() -> {
+          try {
+            call.run();
+            statistics.onSuccess(dueNanos);
+          } catch (RuntimeException e) {
+            statistics.onError(dueNanos, id + " (input line " + input.number() + ")", e);
+          } finally {
+            permits.release();
+          }
+        });
       }
     } finally {
       statistics.onScheduleEnd(dueBefore(Math.min(durationNanos, statistics.elapsedNanos())));

@@ -89,12 +89,11 @@ public final class RecoveryCommands extends ClientCommands.Group {
                 RunFilter.ALL.withStatus(RunStatus.RUNNING).withPageSize(RunFilter.MAX_PAGE_SIZE))
             : Stream.empty();
     runs.filter(run -> selected.test(run.workflowId()) && isOverdue(run))
-        .forEach(
-            run ->
-                warnings.add(
-                    "Workflow \""
-                        + run.workflowId()
-                        + "\" times out when resumed, even with pending messages. To renew its timeout, keep it held and use recovery resolve --redo."));
+        .forEach(run ->
+            warnings.add(
+                "Workflow \""
+                    + run.workflowId()
+                    + "\" times out when resumed, even with pending messages. To renew its timeout, keep it held and use recovery resolve --redo."));
     if (status.allHeld()) {
       for (ScheduleDescription schedule : client.schedules().list()) {
         if (schedule.next() != null && schedule.next().isBefore(now)) {
@@ -155,10 +154,8 @@ public final class RecoveryCommands extends ClientCommands.Group {
       }
       recovery
           .heldIds()
-          .forEach(
-              id ->
-                  screen.line(
-                      options.json() ? Json.text(Json.object().put("workflowId", id)) : id));
+          .forEach(id ->
+              screen.line(options.json() ? Json.text(Json.object().put("workflowId", id)) : id));
     }
   }
 
@@ -267,11 +264,8 @@ public final class RecoveryCommands extends ClientCommands.Group {
       held.stream()
           .sorted()
           .filter(id -> ResolveCommand.isTooLarge(client, findRun(client, id), firstLostRun))
-          .forEach(
-              id ->
-                  screen
-                      .err()
-                      .println("Workflow \"" + id + "\" " + ResolveCommand.TOO_LARGE + "."));
+          .forEach(id ->
+              screen.err().println("Workflow \"" + id + "\" " + ResolveCommand.TOO_LARGE + "."));
     }
 
     private void preview(RaftoralClient client, Set<String> held, Predicate<String> selected) {

@@ -129,14 +129,11 @@ final class RestartCommand implements Callable<Integer> {
             step -> step.state() == RestartPlan.State.UNDONE && step.position() > plan.position())
         .map(step -> step.kind() + " " + step.name())
         .distinct()
-        .forEach(
-            step ->
-                screen
-                    .err()
-                    .println(
-                        "raftoral: note: "
-                            + step
-                            + " runs again, because its compensation has run"));
+        .forEach(step ->
+            screen
+                .err()
+                .println(
+                    "raftoral: note: " + step + " runs again, because its compensation has run"));
     return plan.position();
   }
 

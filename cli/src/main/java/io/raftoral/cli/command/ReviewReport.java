@@ -99,15 +99,14 @@ final class ReviewReport {
       lines.add("  input    " + Texts.cut(run.input(), HistoryEntry.SHOWN_CHARS));
       run.journal().stream()
           .skip(Math.max(0, run.journal().size() - JOURNAL_LINES))
-          .forEach(
-              entry ->
-                  lines.add(
-                      "  journal  %d  %s %s %s"
-                          .formatted(
-                              entry.position(),
-                              entry.kind(),
-                              entry.name(),
-                              Texts.cut(entry.value(), HistoryEntry.SHOWN_CHARS))));
+          .forEach(entry ->
+              lines.add(
+                  "  journal  %d  %s %s %s"
+                      .formatted(
+                          entry.position(),
+                          entry.kind(),
+                          entry.name(),
+                          Texts.cut(entry.value(), HistoryEntry.SHOWN_CHARS))));
     }
     for (Finding each : lost) {
       LostStep step = each.step();

@@ -58,10 +58,9 @@ final class ServerAdminClient implements AutoCloseable {
     CompletableFuture<Boolean> first = new CompletableFuture<>();
     CompletableFuture<?>[] probes =
         seeds.stream()
-            .map(
-                seed ->
-                    send(seed, statusRequest())
-                        .thenAccept(response -> first.complete(response.hasStatus())))
+            .map(seed ->
+                send(seed, statusRequest())
+                    .thenAccept(response -> first.complete(response.hasStatus())))
             .toArray(CompletableFuture<?>[]::new);
     var _ = CompletableFuture.allOf(probes).whenComplete((_, _) -> first.complete(false));
     return first.join();
@@ -77,10 +76,9 @@ final class ServerAdminClient implements AutoCloseable {
     ServerStatus newest =
         statuses.values().stream()
             .max(Comparator.comparingLong(status -> status.getRoster().getRevision()))
-            .orElseThrow(
-                () ->
-                    new RefusedException(
-                        RefusedException.Code.UNAVAILABLE, "none of " + seeds + " responds"));
+            .orElseThrow(() ->
+                new RefusedException(
+                    RefusedException.Code.UNAVAILABLE, "none of " + seeds + " responds"));
     List<Roster.Node> nodes = Roster.decode(newest.getRoster(), UsageException::new).members();
     statuses.putAll(
         statuses(
@@ -89,16 +87,14 @@ final class ServerAdminClient implements AutoCloseable {
                 .filter(address -> !seeds.contains(address))
                 .toList()));
     return nodes.stream()
-        .map(
-            node ->
-                statuses.entrySet().stream()
-                    .filter(
-                        each ->
-                            each.getValue().getName().equals(node.name())
-                                && each.getValue().getCluster().equals(newest.getCluster()))
-                    .findFirst()
-                    .map(each -> new MemberReport(node.name(), each.getKey(), each.getValue()))
-                    .orElse(new MemberReport(node.name(), node.address(), null)))
+        .map(node ->
+            statuses.entrySet().stream()
+                .filter(each ->
+                    each.getValue().getName().equals(node.name())
+                        && each.getValue().getCluster().equals(newest.getCluster()))
+                .findFirst()
+                .map(each -> new MemberReport(node.name(), each.getKey(), each.getValue()))
+                .orElse(new MemberReport(node.name(), node.address(), null)))
         .toList();
   }
 
@@ -112,10 +108,8 @@ final class ServerAdminClient implements AutoCloseable {
   private Map<String, ServerStatus> statuses(List<String> addresses) {
     List<CompletableFuture<PeerResponse>> responses =
         addresses.stream()
-            .map(
-                address ->
-                    send(address, statusRequest())
-                        .exceptionally(ServerAdminClient::failureAsResponse))
+            .map(address ->
+                send(address, statusRequest()).exceptionally(ServerAdminClient::failureAsResponse))
             .toList();
     Map<String, ServerStatus> statuses = new LinkedHashMap<>();
     for (int i = 0; i < addresses.size(); i++) {

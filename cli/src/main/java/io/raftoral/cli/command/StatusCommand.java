@@ -129,23 +129,21 @@ final class StatusCommand implements Callable<Integer> {
       }
     }
     List<String> differences = new ArrayList<>();
-    states.forEach(
-        (index, nodes) -> {
-          if (nodes.size() > 1) {
-            List<String> groups =
-                nodes.values().stream()
-                    .sorted(
-                        Comparator.comparingInt((List<String> group) -> group.size()).reversed())
-                    .map(group -> String.join(", ", group))
-                    .toList();
-            differences.add(
-                "The states of "
-                    + String.join(" and of ", groups)
-                    + " differ at index "
-                    + index
-                    + ": take a backup, and start the node that differs from the others with an empty data directory. Keep its old directory.");
-          }
-        });
+    states.forEach((index, nodes) -> {
+      if (nodes.size() > 1) {
+        List<String> groups =
+            nodes.values().stream()
+                .sorted(Comparator.comparingInt((List<String> group) -> group.size()).reversed())
+                .map(group -> String.join(", ", group))
+                .toList();
+        differences.add(
+            "The states of "
+                + String.join(" and of ", groups)
+                + " differ at index "
+                + index
+                + ": take a backup, and start the node that differs from the others with an empty data directory. Keep its old directory.");
+      }
+    });
     return differences;
   }
 

@@ -92,11 +92,10 @@ class AccessControlIT {
   static void startCluster() throws IOException {
     PrintStream err = System.err;
     System.setErr(new PrintStream(LOG, true, UTF_8));
-    RESOURCES.push(
-        () -> {
-          System.setErr(err);
-          LOG.writeTo(err);
-        });
+    RESOURCES.push(() -> {
+      System.setErr(err);
+      LOG.writeTo(err);
+    });
     // Other commands in this JVM may have lowered the default level.
     System.setProperty("org.slf4j.simpleLogger.log.io.raftoral.audit", "info");
     RESOURCES.push(HTTP);
@@ -133,10 +132,9 @@ class AccessControlIT {
       RESOURCES.push(node::kill);
     }
     eventually()
-        .until(
-            () ->
-                NODES.getFirst().client().clusterStatus(false).nodes().stream()
-                    .allMatch(node -> node.share() > 0));
+        .until(() ->
+            NODES.getFirst().client().clusterStatus(false).nodes().stream()
+                .allMatch(node -> node.share() > 0));
   }
 
   @AfterAll
@@ -177,11 +175,10 @@ class AccessControlIT {
         Worker _ = client.worker().handle(task("java"), (input, _) -> input + "!").start()) {
       assertThat(NODES.getLast().client().start(JOB, "java", "java").result(TIMEOUT))
           .isEqualTo("secret input!");
-      assertThatThrownBy(
-              () ->
-                  client
-                      .tasks()
-                      .take("w", List.of("http"), 1, TIMEOUT, Duration.ofSeconds(10), () -> true))
+      assertThatThrownBy(() ->
+              client
+                  .tasks()
+                  .take("w", List.of("http"), 1, TIMEOUT, Duration.ofSeconds(10), () -> true))
           .hasMessageContaining("only for the tasks [java]");
     }
   }
@@ -239,9 +236,8 @@ class AccessControlIT {
       writeRules("n1", extendedRules);
       writeRules("n2", extendedRules);
       eventually()
-          .until(
-              () ->
-                  first.status().warnings().toString().contains("n3 has a different access file"));
+          .until(() ->
+              first.status().warnings().toString().contains("n3 has a different access file"));
       writeRules("n3", extendedRules);
       eventually().until(() -> guest.queues().list().isEmpty());
       eventually()
@@ -251,19 +247,16 @@ class AccessControlIT {
         writeRules(node.name(), RULES);
       }
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> guest.queues().list())
-                      .hasMessageContaining("not authorized"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> guest.queues().list())
+                  .hasMessageContaining("not authorized"));
       eventually()
           .until(
               () -> send(CONSOLES.getFirst(), bearer("new"), "/session", null).statusCode() == 401);
       eventually()
-          .until(
-              () ->
-                  NODES.stream()
-                      .allMatch(
-                          node -> cli(node, "guest", "list").err().contains("not authorized")));
+          .until(() ->
+              NODES.stream()
+                  .allMatch(node -> cli(node, "guest", "list").err().contains("not authorized")));
     }
   }
 
@@ -372,11 +365,10 @@ class AccessControlIT {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    RESOURCES.push(
-        () -> {
-          process.destroyForcibly().waitFor();
-          Files.copy(log, LOG);
-        });
+    RESOURCES.push(() -> {
+      process.destroyForcibly().waitFor();
+      Files.copy(log, LOG);
+    });
     return log;
   }
 

@@ -221,11 +221,10 @@ class BlockedRunCommandsTest {
   void aWaitingStepIsListedFailedAndRetried() {
     run("workflow", "start", "patient", "p", "--input", "\"\"");
     await()
-        .until(
-            () ->
-                run("workflow", "list", "--where", "#waiting!=")
-                    .out()
-                    .contains("waits for an operator"));
+        .until(() ->
+            run("workflow", "list", "--where", "#waiting!=")
+                .out()
+                .contains("waits for an operator"));
     await().until(() -> run("workflow", "fail-step", "p", "charge").exitCode() == ExitCode.OK);
     assertThat(run("workflow", "result", "p").exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run("workflow", "restart", "p", "--dry-run").err()).contains("retry-step");

@@ -42,12 +42,11 @@ class ConsoleCommandTest {
       StringWriter out = new StringWriter();
       Thread command =
           Thread.ofVirtual()
-              .start(
-                  () ->
-                      new RaftoralCli(
-                              Screen.plain(new PrintWriter(out, true), new PrintWriter(out, true)),
-                              Map.of())
-                          .run("console", "--listen", "127.0.0.1:0", "--peers", node.address()));
+              .start(() ->
+                  new RaftoralCli(
+                          Screen.plain(new PrintWriter(out, true), new PrintWriter(out, true)),
+                          Map.of())
+                      .run("console", "--listen", "127.0.0.1:0", "--peers", node.address()));
       await().until(() -> URL.matcher(out.toString()).find());
       Matcher url = URL.matcher(out.toString());
       assertThat(url.find()).isTrue();

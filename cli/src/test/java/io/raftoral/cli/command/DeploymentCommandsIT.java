@@ -82,12 +82,11 @@ class DeploymentCommandsIT {
         eventually(() -> assertThat(run("cluster", "status")).containsPattern("Build .*: n1, n2"));
       }
       try (RaftoralNode canary = start(2, INCOMPATIBLE)) {
-        eventually(
-            () ->
-                assertThat(run("cluster", "status"))
-                    .contains(
-                        "Replay check of n2: failed, accepts no work; 1 of 1 runs checked, 1 blocked, 1 regressions",
-                        "Marker \"express\" of order version 1 waits for n1"));
+        eventually(() ->
+            assertThat(run("cluster", "status"))
+                .contains(
+                    "Replay check of n2: failed, accepts no work; 1 of 1 runs checked, 1 blocked, 1 regressions",
+                    "Marker \"express\" of order version 1 waits for n1"));
         assertThat(run("cluster", "status", "--json"))
             .containsPattern("\"replayCheck\" *: *\"failed\"");
         assertThat(canary.health().gated()).isTrue();

@@ -79,15 +79,14 @@ class ExportedRunsTest {
 
   private List<String> outputs(String... source) {
     return Stream.of("describe", "history", "result")
-        .map(
-            command -> {
-              CommandResult result = workflow(command, source);
-              assertThat(result.exitCode()).as(result.err()).isZero();
-              return result
-                  .out()
-                  .replace(("history o " + String.join(" ", source)).strip(), "history o")
-                  .replace("x".repeat(100_000), "X");
-            })
+        .map(command -> {
+          CommandResult result = workflow(command, source);
+          assertThat(result.exitCode()).as(result.err()).isZero();
+          return result
+              .out()
+              .replace(("history o " + String.join(" ", source)).strip(), "history o")
+              .replace("x".repeat(100_000), "X");
+        })
         .toList();
   }
 

@@ -65,16 +65,14 @@ class FailingCommandTest {
               .withDelivery(Delivery.AT_MOST_ONCE)
               .call();
       case "refund" ->
-          context.saga(
-              saga -> {
-                saga.compensateWith(
-                    () ->
-                        throwing(context, "refund", new IllegalStateException("400"))
-                            .withRetry(RetryPolicy.NONE)
-                            .thenWait()
-                            .call());
-                throw new IllegalStateException("undo");
-              });
+          context.saga(saga -> {
+            saga.compensateWith(() ->
+                throwing(context, "refund", new IllegalStateException("400"))
+                    .withRetry(RetryPolicy.NONE)
+                    .thenWait()
+                    .call());
+            throw new IllegalStateException("undo");
+          });
       default ->
           throwing(context, "charge", new NullPointerException("no\n\033[2Jaddress"))
               .withRetry(DAILY)
@@ -106,11 +104,9 @@ class FailingCommandTest {
       }
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  node.client().failingSteps().stream().mapToLong(FailingStepGroup::count).sum()
-                          == 5
-                      && node.client().describe("unknown").summary().status().ended());
+          .until(() ->
+              node.client().failingSteps().stream().mapToLong(FailingStepGroup::count).sum() == 5
+                  && node.client().describe("unknown").summary().status().ended());
     }
   }
 
@@ -172,15 +168,14 @@ class FailingCommandTest {
   void gaugesCountEveryStepButAPollHasNoAge() {
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () -> {
-              assertThat(gauge("failing", "charge")).isEqualTo(2);
-              assertThat(gauge("waiting", "charge")).isZero();
-              assertThat(gauge("failing.age", "charge")).isBetween(0.001, 600.0);
-              assertThat(gauge("waiting", "refund")).isOne();
-              assertThat(gauge("failing", "poll")).isOne();
-              assertThat(gauge("failing.age", "poll")).isZero();
-            });
+        .untilAsserted(() -> {
+          assertThat(gauge("failing", "charge")).isEqualTo(2);
+          assertThat(gauge("waiting", "charge")).isZero();
+          assertThat(gauge("failing.age", "charge")).isBetween(0.001, 600.0);
+          assertThat(gauge("waiting", "refund")).isOne();
+          assertThat(gauge("failing", "poll")).isOne();
+          assertThat(gauge("failing.age", "poll")).isZero();
+        });
   }
 
   private double gauge(String name, String effect) {

@@ -60,11 +60,10 @@ class ListTasksCommandTest {
           .contains("no worker handles task render");
       await()
           .atMost(Duration.ofSeconds(60))
-          .untilAsserted(
-              () -> {
-                node.client().tasks().reportAbandoned("w2", List.of("render"), 8, true);
-                assertThat(list(node)).contains("all workers for task render hang");
-              });
+          .untilAsserted(() -> {
+            node.client().tasks().reportAbandoned("w2", List.of("render"), 8, true);
+            assertThat(list(node)).contains("all workers for task render hang");
+          });
 
       CountDownLatch started = new CountDownLatch(1);
       CountDownLatch mayFinish = new CountDownLatch(1);

@@ -195,13 +195,12 @@ class MonitoringTest {
       var _ = node.client().start(LOST_REPLY, "warns", "");
       await()
           .atMost(Duration.ofSeconds(60))
-          .untilAsserted(
-              () -> {
-                Map<String, Map<String, Set<String>>> series = series(registry.scrape());
-                assertThat(expressions)
-                    .flatExtracting(expression -> unknownReferences(expression, series))
-                    .isEmpty();
-              });
+          .untilAsserted(() -> {
+            Map<String, Map<String, Set<String>>> series = series(registry.scrape());
+            assertThat(expressions)
+                .flatExtracting(expression -> unknownReferences(expression, series))
+                .isEmpty();
+          });
     }
   }
 

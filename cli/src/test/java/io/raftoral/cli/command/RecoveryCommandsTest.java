@@ -106,10 +106,9 @@ class RecoveryCommandsTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreException(RefusedException.class)
-        .untilAsserted(
-            () ->
-                assertThat(client.describe(id).activities())
-                    .anyMatch(each -> each.kind().equals(kind)));
+        .untilAsserted(() ->
+            assertThat(client.describe(id).activities())
+                .anyMatch(each -> each.kind().equals(kind)));
   }
 
   private static RunStatus awaitEnd(RaftoralClient client, String id) {
@@ -230,10 +229,9 @@ class RecoveryCommandsTest {
       // On a busy machine, the diagnosis can miss its own deadline.
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> client.update("a", "note", "u", "1"))
-                      .hasMessageContaining("held after a restore"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.update("a", "note", "u", "1"))
+                  .hasMessageContaining("held after a restore"));
       Files.delete(directory.resolve("backup"));
       node.client().backup(directory.resolve("backup"), false);
       assertThat(
@@ -321,13 +319,12 @@ class RecoveryCommandsTest {
       ids.forEach(id -> node.client().start(parallel, id, id));
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  ids.stream()
-                          .flatMap(node.client()::history)
-                          .filter(entry -> entry.kind().equals("effect"))
-                          .count()
-                      == ids.size());
+          .until(() ->
+              ids.stream()
+                      .flatMap(node.client()::history)
+                      .filter(entry -> entry.kind().equals("effect"))
+                      .count()
+                  == ids.size());
       node.client().backup(directory.resolve("backup"), false);
       assertThatThrownBy(() -> node.client().restart("all", 1)).hasMessageContaining("unjoined");
     }
@@ -458,13 +455,12 @@ class RecoveryCommandsTest {
         // A held run never answers. On a busy machine, the request may not even arrive in time.
         await()
             .atMost(Duration.ofSeconds(30))
-            .untilAsserted(
-                () -> {
-                  String error = run(command, "--timeout=300ms", "--peers", node.address()).err();
-                  assertThat(error).contains("--request-id ");
-                  assertThat(recovery(node, "messages", "a").out())
-                      .contains(error.replaceFirst(".*--request-id ", "").strip());
-                });
+            .untilAsserted(() -> {
+              String error = run(command, "--timeout=300ms", "--peers", node.address()).err();
+              assertThat(error).contains("--request-id ");
+              assertThat(recovery(node, "messages", "a").out())
+                  .contains(error.replaceFirst(".*--request-id ", "").strip());
+            });
       }
     }
   }
@@ -476,12 +472,11 @@ class RecoveryCommandsTest {
     try (RaftoralNode node = start("old")) {
       kept =
           ids.stream()
-              .map(
-                  id ->
-                      node.client()
-                          .start(CHARGE, id, "")
-                          .awaitValue(
-                              "key", String.class, key -> !key.isEmpty(), Duration.ofMinutes(1)))
+              .map(id ->
+                  node.client()
+                      .start(CHARGE, id, "")
+                      .awaitValue(
+                          "key", String.class, key -> !key.isEmpty(), Duration.ofMinutes(1)))
               .toList();
       node.client().backup(directory.resolve("backup"), false);
     }

@@ -73,16 +73,13 @@ class RecoveryFilesTest {
             "shop-1f/\\u00fc/1/2",
             "SHOP-1F/W/1/2",
             "shop-1f/w,shop-1f/v/1/2")) {
-      assertThatThrownBy(
-              () ->
-                  OperationRecords.read(
-                      file("shop-1f/w/1/2\n" + key), "shop", "1f", keys -> keys.subList(0, 1)))
+      assertThatThrownBy(() ->
+              OperationRecords.read(
+                  file("shop-1f/w/1/2\n" + key), "shop", "1f", keys -> keys.subList(0, 1)))
           .hasMessageContaining("file:2");
     }
-    assertThatThrownBy(
-            () ->
-                OperationRecords.read(
-                    file("order-7,100"), "shop", "1f", keys -> keys.subList(0, 1)))
+    assertThatThrownBy(() ->
+            OperationRecords.read(file("order-7,100"), "shop", "1f", keys -> keys.subList(0, 1)))
         .hasMessageContaining("no operation key");
   }
 

@@ -38,15 +38,14 @@ class RestartCommandTest {
   public static class Order {
     public String run(boolean gift) {
       validate();
-      return Workflow.saga(
-          saga -> {
-            saga.compensateWith(this::refund);
-            charge();
-            if (gift) {
-              wrap();
-            }
-            return ship();
-          });
+      return Workflow.saga(saga -> {
+        saga.compensateWith(this::refund);
+        charge();
+        if (gift) {
+          wrap();
+        }
+        return ship();
+      });
     }
 
     @SideEffect(timeout = "1m")

@@ -33,18 +33,16 @@ public class Checkout {
   }
 
   private String pay(Order order) {
-    return Workflow.saga(
-        saga -> {
-          saga.compensateWith(
-              () -> {
-                refund(order);
-                status = "CANCELLED";
-              });
-          String receipt = charge(order);
-          status = "PAID";
-          Workflow.sleep(Duration.ofSeconds(2));
-          return receipt;
-        });
+    return Workflow.saga(saga -> {
+      saga.compensateWith(() -> {
+        refund(order);
+        status = "CANCELLED";
+      });
+      String receipt = charge(order);
+      status = "PAID";
+      Workflow.sleep(Duration.ofSeconds(2));
+      return receipt;
+    });
   }
 
   @SideEffect

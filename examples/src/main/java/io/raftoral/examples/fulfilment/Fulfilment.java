@@ -32,19 +32,17 @@ public class Fulfilment {
   public String run(Order order) {
     card = order.card();
     address = order.address();
-    return Workflow.saga(
-        saga -> {
-          saga.compensateWith(
-              () -> {
-                refund(order.id());
-                paid = false;
-              });
-          pay(order);
-          paid = true;
-          saga.compensateWith(() -> recall(order.id()));
-          return Workflow.startChild(Shipment::run, "shipment-" + order.id(), order.id(), address)
-              .result();
-        });
+    return Workflow.saga(saga -> {
+      saga.compensateWith(() -> {
+        refund(order.id());
+        paid = false;
+      });
+      pay(order);
+      paid = true;
+      saga.compensateWith(() -> recall(order.id()));
+      return Workflow.startChild(Shipment::run, "shipment-" + order.id(), order.id(), address)
+          .result();
+    });
   }
 
   private void pay(Order order) {

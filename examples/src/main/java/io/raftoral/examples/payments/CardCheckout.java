@@ -23,20 +23,18 @@ public class CardCheckout {
   }
 
   public String run(Order order) {
-    return Workflow.saga(
-        saga -> {
-          saga.compensateWith(() -> {}); // an unconfirmed payment moves no money
-          String payment = create(order);
-          saga.compensateWith(
-              () -> {
-                cancelOrRefund(payment);
-                status = "UNPAID";
-              });
-          confirm(payment);
-          status = "PAID";
-          Workflow.sleep(Duration.ofSeconds(2));
-          return payment;
-        });
+    return Workflow.saga(saga -> {
+      saga.compensateWith(() -> {}); // an unconfirmed payment moves no money
+      String payment = create(order);
+      saga.compensateWith(() -> {
+        cancelOrRefund(payment);
+        status = "UNPAID";
+      });
+      confirm(payment);
+      status = "PAID";
+      Workflow.sleep(Duration.ofSeconds(2));
+      return payment;
+    });
   }
 
   @SideEffect(notOn = PaymentRejectedException.class)

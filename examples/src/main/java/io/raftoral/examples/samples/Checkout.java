@@ -51,18 +51,16 @@ public class Checkout {
 
   public Receipt run(Order order) {
     card = order.card();
-    return Workflow.saga(
-        saga -> {
-          saga.compensateWith(
-              () -> {
-                refund();
-                if (status.equals("paid")) status = "refunded";
-              });
-          String payment = pay(order);
-          status = "paid";
-          saga.compensateWith(this::recall);
-          return new Receipt(payment, ship(order.item()), attempts);
-        });
+    return Workflow.saga(saga -> {
+      saga.compensateWith(() -> {
+        refund();
+        if (status.equals("paid")) status = "refunded";
+      });
+      String payment = pay(order);
+      status = "paid";
+      saga.compensateWith(this::recall);
+      return new Receipt(payment, ship(order.item()), attempts);
+    });
   }
 
   private String pay(Order order) {

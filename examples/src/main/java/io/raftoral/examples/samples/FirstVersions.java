@@ -24,11 +24,10 @@ final class FirstVersions {
     }
 
     public MoneyTransfer.Receipt run(Transfer transfer) {
-      return Workflow.saga(
-          saga -> {
-            saga.compensateWith(() -> giveBack(transfer));
-            return new MoneyTransfer.Receipt(withdraw(transfer), deposit(transfer));
-          });
+      return Workflow.saga(saga -> {
+        saga.compensateWith(() -> giveBack(transfer));
+        return new MoneyTransfer.Receipt(withdraw(transfer), deposit(transfer));
+      });
     }
 
     @SideEffect(timeout = "10s")

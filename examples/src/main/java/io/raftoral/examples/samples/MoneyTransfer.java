@@ -39,15 +39,14 @@ public class MoneyTransfer {
 
   public Receipt run(Transfer transfer) {
     if (transfer.cents() <= 0) throw new IllegalArgumentException("the amount must be positive");
-    return Workflow.saga(
-        saga -> {
-          // Each compensation comes first, because a step that fails may still have happened.
-          saga.compensateWith(() -> giveBack(transfer));
-          String withdrawal = withdraw(transfer);
-          // The last step needs one too: a cancellation during it undoes the saga.
-          saga.compensateWith(() -> takeBack(transfer));
-          return new Receipt(withdrawal, deposit(transfer));
-        });
+    return Workflow.saga(saga -> {
+      // Each compensation comes first, because a step that fails may still have happened.
+      saga.compensateWith(() -> giveBack(transfer));
+      String withdrawal = withdraw(transfer);
+      // The last step needs one too: a cancellation during it undoes the saga.
+      saga.compensateWith(() -> takeBack(transfer));
+      return new Receipt(withdrawal, deposit(transfer));
+    });
   }
 
   @SideEffect(notOn = IllegalStateException.class)

@@ -36,11 +36,10 @@ public class SaleOrder {
 
   /** The workflow; returns the payment's reference. */
   public String run(String item) {
-    return Workflow.saga(
-        saga -> {
-          saga.compensateWith(this::refund);
-          return pay(item);
-        });
+    return Workflow.saga(saga -> {
+      saga.compensateWith(this::refund);
+      return pay(item);
+    });
   }
 
   @SideEffect(limit = PAYMENTS)

@@ -69,12 +69,11 @@ public class Subscription {
 
   /** Either charges the invoice, or throws and leaves it unpaid. */
   private void pay(String invoice, int amount) {
-    Workflow.saga(
-        saga -> {
-          saga.compensateWith(() -> refund(invoice));
-          charge(invoice, customer, amount);
-          return invoice;
-        });
+    Workflow.saga(saga -> {
+      saga.compensateWith(() -> refund(invoice));
+      charge(invoice, customer, amount);
+      return invoice;
+    });
   }
 
   @SideEffect

@@ -47,16 +47,15 @@ public class TripBooking {
 
   public Itinerary run(Trip trip) {
     try {
-      return Workflow.saga(
-          saga -> {
-            for (String part : List.of("hotel", "flight", "car")) {
-              int index = bookings.size();
-              // Registered first: a booking with an unknown outcome has to be cancelled too.
-              saga.compensateWith(() -> cancel(part, trip, index));
-              bookings.add(book(part, trip));
-            }
-            return new Itinerary(List.copyOf(bookings), "");
-          });
+      return Workflow.saga(saga -> {
+        for (String part : List.of("hotel", "flight", "car")) {
+          int index = bookings.size();
+          // Registered first: a booking with an unknown outcome has to be cancelled too.
+          saga.compensateWith(() -> cancel(part, trip, index));
+          bookings.add(book(part, trip));
+        }
+        return new Itinerary(List.copyOf(bookings), "");
+      });
     } catch (IllegalStateException e) {
       return new Itinerary(List.copyOf(bookings), String.valueOf(e.getMessage()));
     }

@@ -35,10 +35,9 @@ class CheckoutOutagesTest {
   void aCancellationAtAnyStepLeavesNoCharge() {
     cluster
         .everyStepOf(Checkout::run, "order-42", order)
-        .withCheck(
-            run ->
-                assertThat(payments.charges)
-                    .hasSize(run.summary().status() == RunStatus.COMPLETED ? 1 : 0))
+        .withCheck(run ->
+            assertThat(payments.charges)
+                .hasSize(run.summary().status() == RunStatus.COMPLETED ? 1 : 0))
         .survivesCancellation();
   }
 

@@ -28,13 +28,12 @@ class CheckoutProperties {
     VirtualCluster.of(3)
         .register(Checkout.class, new RemotePayments(remote))
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(Checkout::run, "order-42", ORDER);
-              Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
+        .run(cluster -> {
+          var run = cluster.start(Checkout::run, "order-42", ORDER);
+          Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
 
-              assertConsistent(Runs.end(run::result), run.query(Checkout::status), remote);
-            });
+          assertConsistent(Runs.end(run::result), run.query(Checkout::status), remote);
+        });
   }
 
   private static void assertConsistent(RunStatus end, String status, RemoteService remote) {

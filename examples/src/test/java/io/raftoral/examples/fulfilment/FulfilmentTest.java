@@ -116,11 +116,10 @@ class FulfilmentTest {
   void chargesAndShipsOnceDespiteAPowerFailureAtEveryStep() {
     cluster
         .everyStepOf(Fulfilment::run, "order-42", order)
-        .withCheck(
-            run -> {
-              assertThat(shop.balance()).isEqualTo(1999);
-              assertThat(shop.parcels.values()).containsExactly("home");
-            })
+        .withCheck(run -> {
+          assertThat(shop.balance()).isEqualTo(1999);
+          assertThat(shop.parcels.values()).containsExactly("home");
+        })
         .survives(Disaster.COLD_RESTART);
   }
 
@@ -144,12 +143,11 @@ class FulfilmentTest {
     shop.latency = Duration.ofMillis(1_500);
     cluster
         .everyStepOf(Fulfilment::run, "order-42", order)
-        .withCheck(
-            run -> {
-              boolean completed = run.summary().status() == RunStatus.COMPLETED;
-              assertThat(shop.balance()).isEqualTo(completed ? 1999 : 0);
-              assertThat(shop.parcels).hasSize(completed ? 1 : 0);
-            })
+        .withCheck(run -> {
+          boolean completed = run.summary().status() == RunStatus.COMPLETED;
+          assertThat(shop.balance()).isEqualTo(completed ? 1999 : 0);
+          assertThat(shop.parcels).hasSize(completed ? 1 : 0);
+        })
         .survivesCancellation();
   }
 
@@ -165,26 +163,25 @@ class FulfilmentTest {
         .register(Fulfilment.class, shop)
         .register(Shipment.class, shop)
         .faults(faults)
-        .run(
-            cluster -> {
-              Order order =
-                  changesOrder
-                      ? new Order("42", 1999, "expired", "home")
-                      : new Order("42", 1999, "visa", "office");
-              var run = cluster.start(Fulfilment::run, "order-42", order);
-              if (changesOrder) {
-                run.update(Fulfilment::redirect, "office");
-                run.signal(Fulfilment::useCard, "visa");
-              }
-              cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
-              if (cancels) cancel(run);
-              boolean completed = completes(run);
+        .run(cluster -> {
+          Order order =
+              changesOrder
+                  ? new Order("42", 1999, "expired", "home")
+                  : new Order("42", 1999, "visa", "office");
+          var run = cluster.start(Fulfilment::run, "order-42", order);
+          if (changesOrder) {
+            run.update(Fulfilment::redirect, "office");
+            run.signal(Fulfilment::useCard, "visa");
+          }
+          cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
+          if (cancels) cancel(run);
+          boolean completed = completes(run);
 
-              assertThat(shop.balance()).isEqualTo(completed ? 1999 : 0);
-              assertThat(List.copyOf(shop.parcels.values()))
-                  .isEqualTo(completed ? List.of("office") : List.of());
-              assertThat(run.query(Fulfilment::paid)).isEqualTo(completed);
-            });
+          assertThat(shop.balance()).isEqualTo(completed ? 1999 : 0);
+          assertThat(List.copyOf(shop.parcels.values()))
+              .isEqualTo(completed ? List.of("office") : List.of());
+          assertThat(run.query(Fulfilment::paid)).isEqualTo(completed);
+        });
   }
 
   private static void cancel(SimulatedRun<?> run) {

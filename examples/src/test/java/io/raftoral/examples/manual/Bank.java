@@ -22,12 +22,11 @@ final class Bank {
 
   Receipt charge(Order order, String key) {
     nextCall()
-        .run(
-            () -> {
-              if (order.card().equals("expired"))
-                throw new CardDeclinedException("the card has expired");
-              bookings.putIfAbsent(key, order.account());
-            });
+        .run(() -> {
+          if (order.card().equals("expired"))
+            throw new CardDeclinedException("the card has expired");
+          bookings.putIfAbsent(key, order.account());
+        });
     return new Receipt(key);
   }
 
@@ -38,11 +37,10 @@ final class Bank {
   /** Unlike the other requests, a transfer is executed whenever it arrives. */
   Receipt transfer(Order order, String key) {
     nextCall()
-        .run(
-            () -> {
-              transfers++;
-              bookings.put(key, order.account());
-            });
+        .run(() -> {
+          transfers++;
+          bookings.put(key, order.account());
+        });
     return new Receipt(key);
   }
 

@@ -185,15 +185,14 @@ class CallingServicesTest {
   void aSecondRequestThatCannotConnectSkipsTheVerifier() {
     VirtualCluster.of(3)
         .register(VerifiedNotice.class, mail)
-        .run(
-            cluster -> {
-              mail.failures.addAll(List.of(new IOException("reset"), new IOException("reset")));
-              assertThat(cluster.start(VerifiedNotice::run, "a").result()).isEqualTo("found");
+        .run(cluster -> {
+          mail.failures.addAll(List.of(new IOException("reset"), new IOException("reset")));
+          assertThat(cluster.start(VerifiedNotice::run, "a").result()).isEqualTo("found");
 
-              mail.failures.addAll(List.of(new IOException("reset"), new ConnectException()));
-              assertThat(Runs.end(cluster.start(VerifiedNotice::run, "b")::result))
-                  .isEqualTo(RunStatus.FAILED);
-            });
+          mail.failures.addAll(List.of(new IOException("reset"), new ConnectException()));
+          assertThat(Runs.end(cluster.start(VerifiedNotice::run, "b")::result))
+              .isEqualTo(RunStatus.FAILED);
+        });
   }
 
   @Test
@@ -203,31 +202,29 @@ class CallingServicesTest {
     var original = original();
     VirtualCluster.of(3)
         .register(original)
-        .run(
-            cluster -> {
-              var retrying = cluster.client().start(original, "a", null);
-              cluster.advance(Duration.ofSeconds(5));
-              cluster.deploy(Changed.class, mail);
-              assertThat(mail.failures).isNotEmpty();
+        .run(cluster -> {
+          var retrying = cluster.client().start(original, "a", null);
+          cluster.advance(Duration.ofSeconds(5));
+          cluster.deploy(Changed.class, mail);
+          assertThat(mail.failures).isNotEmpty();
 
-              retrying.result();
-              assertThat(mail.requests).containsOnly("old request");
-              cluster.start(Changed::run, "b").result();
-              assertThat(mail.requests).endsWith("new request");
-            });
+          retrying.result();
+          assertThat(mail.requests).containsOnly("old request");
+          cluster.start(Changed::run, "b").result();
+          assertThat(mail.requests).endsWith("new request");
+        });
   }
 
   private void assertNoticeEnds(RunStatus status, String... warnings) {
     VirtualCluster.of(3)
         .register(Notice.class, mail)
-        .run(
-            cluster -> {
-              var run = cluster.start(Notice::run, "n", "ann@example.com");
+        .run(cluster -> {
+          var run = cluster.start(Notice::run, "n", "ann@example.com");
 
-              assertThat(Runs.end(run::result)).isEqualTo(status);
-              assertThat(cluster.client().warnings("n", run.describe().summary().run()))
-                  .extracting(RunWarning::kind)
-                  .containsExactly(warnings);
-            });
+          assertThat(Runs.end(run::result)).isEqualTo(status);
+          assertThat(cluster.client().warnings("n", run.describe().summary().run()))
+              .extracting(RunWarning::kind)
+              .containsExactly(warnings);
+        });
   }
 }

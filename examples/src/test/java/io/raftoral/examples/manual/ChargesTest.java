@@ -62,16 +62,15 @@ class ChargesTest {
     var type = example.type(bank);
     clusterOf(type)
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(type, "order-42", ORDER);
-              cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
-              RunStatus status = Cancellations.cancelAndAwait(run);
+        .run(cluster -> {
+          var run = cluster.start(type, "order-42", ORDER);
+          cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
+          RunStatus status = Cancellations.cancelAndAwait(run);
 
-              assertThat(status).isIn(RunStatus.COMPLETED, RunStatus.CANCELLED);
-              assertThat(bank.bookedAccounts())
-                  .isEqualTo(status == RunStatus.COMPLETED ? List.of("ann") : List.of());
-            });
+          assertThat(status).isIn(RunStatus.COMPLETED, RunStatus.CANCELLED);
+          assertThat(bank.bookedAccounts())
+              .isEqualTo(status == RunStatus.COMPLETED ? List.of("ann") : List.of());
+        });
   }
 
   @ParameterizedTest
@@ -81,14 +80,13 @@ class ChargesTest {
     bank.repliesToLose = 4;
     var type = example.type(bank);
     clusterOf(type)
-        .run(
-            cluster -> {
-              var run = cluster.start(type, "order-42", ORDER);
-              cluster.advance(Duration.ofSeconds(5));
+        .run(cluster -> {
+          var run = cluster.start(type, "order-42", ORDER);
+          cluster.advance(Duration.ofSeconds(5));
 
-              assertThat(Cancellations.cancelAndAwait(run)).isEqualTo(RunStatus.COMPLETED);
-              assertThat(bank.bookedAccounts()).containsExactly("ann");
-            });
+          assertThat(Cancellations.cancelAndAwait(run)).isEqualTo(RunStatus.COMPLETED);
+          assertThat(bank.bookedAccounts()).containsExactly("ann");
+        });
   }
 
   @ParameterizedTest
@@ -96,11 +94,9 @@ class ChargesTest {
   void aDeclinedCardFailsTheRun(Example example) {
     var type = example.type(new Bank());
     clusterOf(type)
-        .run(
-            cluster ->
-                assertThatThrownBy(
-                        cluster.start(type, "order-42", new Order("ann", "expired"))::result)
-                    .isInstanceOf(WorkflowFailedException.class));
+        .run(cluster ->
+            assertThatThrownBy(cluster.start(type, "order-42", new Order("ann", "expired"))::result)
+                .isInstanceOf(WorkflowFailedException.class));
   }
 
   @Property(tries = 10, seed = "1", shrinking = ShrinkingMode.FULL)
@@ -113,23 +109,20 @@ class ChargesTest {
     VirtualCluster.of(3)
         .register(AnnotationsPage.Transfer.class, bank)
         .faults(faults.without("client"))
-        .run(
-            cluster -> {
-              var run = cluster.start(AnnotationsPage.Transfer::run, "transfer-42", ORDER);
-              cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
-              RunStatus status = Cancellations.cancelAndAwait(run);
+        .run(cluster -> {
+          var run = cluster.start(AnnotationsPage.Transfer::run, "transfer-42", ORDER);
+          cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
+          RunStatus status = Cancellations.cancelAndAwait(run);
 
-              assertThat(bank.transfers()).isBetween(status == RunStatus.COMPLETED ? 1 : 0, 1);
-              if (status != RunStatus.COMPLETED && bank.transfers() == 1) {
-                assertThat(
-                        run.describe().toString()
-                            + cluster
-                                .client()
-                                .warnings("transfer-42", run.describe().summary().run()))
-                    .as("the report of an unknown outcome")
-                    .containsAnyOf("OutcomeUnknownException", "outcome-unknown");
-              }
-            });
+          assertThat(bank.transfers()).isBetween(status == RunStatus.COMPLETED ? 1 : 0, 1);
+          if (status != RunStatus.COMPLETED && bank.transfers() == 1) {
+            assertThat(
+                    run.describe().toString()
+                        + cluster.client().warnings("transfer-42", run.describe().summary().run()))
+                .as("the report of an unknown outcome")
+                .containsAnyOf("OutcomeUnknownException", "outcome-unknown");
+          }
+        });
   }
 
   @Test
@@ -138,10 +131,9 @@ class ChargesTest {
     bank.repliesToLose = 1;
     VirtualCluster.of(3)
         .register(AnnotationsPage.Transfer.class, bank)
-        .run(
-            cluster -> {
-              cluster.start(AnnotationsPage.Transfer::run, "transfer-42", ORDER).result();
-              assertThat(bank.transfers()).isOne();
-            });
+        .run(cluster -> {
+          cluster.start(AnnotationsPage.Transfer::run, "transfer-42", ORDER).result();
+          assertThat(bank.transfers()).isOne();
+        });
   }
 }

@@ -66,23 +66,22 @@ class GuardsTest {
     VirtualCluster.of(3)
         .register(Voucher.class, bank)
         .faults(faults)
-        .run(
-            cluster -> {
-              var voucher = cluster.start(Voucher::run, "voucher");
-              try {
-                // A signal does not wait for its handler, so the requests overlap.
-                List.of("ann", "bob", "cem").forEach(caller -> voucher.signal("redeem", caller));
-              } catch (RefusedException tooLate) {
-                assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
-              }
-              cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
-              Cancellations.cancelAndAwait(voucher);
+        .run(cluster -> {
+          var voucher = cluster.start(Voucher::run, "voucher");
+          try {
+            // A signal does not wait for its handler, so the requests overlap.
+            List.of("ann", "bob", "cem").forEach(caller -> voucher.signal("redeem", caller));
+          } catch (RefusedException tooLate) {
+            assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+          }
+          cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
+          Cancellations.cancelAndAwait(voucher);
 
-              String holder = voucher.query(Voucher::holder);
-              assertThat(holder).isIn("", "ann");
-              assertThat(bank.bookedAccounts())
-                  .isEqualTo(holder.isEmpty() ? List.of() : List.of(holder));
-            });
+          String holder = voucher.query(Voucher::holder);
+          assertThat(holder).isIn("", "ann");
+          assertThat(bank.bookedAccounts())
+              .isEqualTo(holder.isEmpty() ? List.of() : List.of(holder));
+        });
   }
 
   @Test
@@ -91,14 +90,13 @@ class GuardsTest {
     bank.repliesToLose = 3;
     VirtualCluster.of(3)
         .register(Voucher.class, bank)
-        .run(
-            cluster -> {
-              var voucher = cluster.start(Voucher::run, "voucher");
-              voucher.update(Voucher::redeem, "ann");
+        .run(cluster -> {
+          var voucher = cluster.start(Voucher::run, "voucher");
+          voucher.update(Voucher::redeem, "ann");
 
-              assertThat(voucher.result()).isEqualTo("ann");
-              assertThat(bank.bookedAccounts()).containsExactly("ann");
-            });
+          assertThat(voucher.result()).isEqualTo("ann");
+          assertThat(bank.bookedAccounts()).containsExactly("ann");
+        });
   }
 
   public record Line(int quantity, long cents) {

@@ -20,20 +20,19 @@ class RestartAssumptionsTest {
   @DistributedWorkflow
   static class Order {
     public boolean run(boolean mustShip) {
-      return Workflow.saga(
-          saga -> {
-            saga.compensateWith(this::alert);
-            charge();
-            try {
-              ship();
-              return true;
-            } catch (IllegalStateException down) {
-              if (mustShip) {
-                throw down;
-              }
-              return false;
-            }
-          });
+      return Workflow.saga(saga -> {
+        saga.compensateWith(this::alert);
+        charge();
+        try {
+          ship();
+          return true;
+        } catch (IllegalStateException down) {
+          if (mustShip) {
+            throw down;
+          }
+          return false;
+        }
+      });
     }
 
     @SideEffect(timeout = "1m")

@@ -30,28 +30,25 @@ class OrderFulfilmentProperties {
     RemoteService remote = RemoteService.lenient();
     remote.losingReplies.add(OrderFulfilment.CHARGE);
     cluster(remote)
-        .run(
-            cluster -> {
-              var run = cluster.start(OrderFulfilment::run, "o", order(0, false));
-              cluster.advance(Duration.ofSeconds(3));
-              remote.losingReplies.clear();
+        .run(cluster -> {
+          var run = cluster.start(OrderFulfilment::run, "o", order(0, false));
+          cluster.advance(Duration.ofSeconds(3));
+          remote.losingReplies.clear();
 
-              assertThat(run.result().status()).isEqualTo(OrderStatus.SHIPPED);
-              assertThat(remote.effects()).isEqualTo(FULFILLED);
-            });
+          assertThat(run.result().status()).isEqualTo(OrderStatus.SHIPPED);
+          assertThat(remote.effects()).isEqualTo(FULFILLED);
+        });
   }
 
   @Example
   void theThirdDeclineReleasesTheStock() {
     RemoteService remote = RemoteService.lenient();
     cluster(remote)
-        .run(
-            cluster -> {
-              assertThat(cluster.start(OrderFulfilment::run, "o", order(3, false)).result())
-                  .isEqualTo(
-                      new OrderReceipt("1", OrderStatus.CANCELLED, null, null, "declined 3"));
-              assertThat(remote.effects()).isEmpty();
-            });
+        .run(cluster -> {
+          assertThat(cluster.start(OrderFulfilment::run, "o", order(3, false)).result())
+              .isEqualTo(new OrderReceipt("1", OrderStatus.CANCELLED, null, null, "declined 3"));
+          assertThat(remote.effects()).isEmpty();
+        });
   }
 
   @Property(tries = 15, seed = "1", shrinking = ShrinkingMode.FULL)
@@ -63,18 +60,17 @@ class OrderFulfilmentProperties {
     RemoteService remote = RemoteService.strict();
     cluster(remote)
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(OrderFulfilment::run, "o", order(declines, refused));
-              Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
-              RunStatus end = Runs.end(run::result);
+        .run(cluster -> {
+          var run = cluster.start(OrderFulfilment::run, "o", order(declines, refused));
+          Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
+          RunStatus end = Runs.end(run::result);
 
-              assertThat(end).isIn(COMPLETED, CANCELLED);
-              boolean shipped = end == COMPLETED && !refused;
-              assertThat(remote.effects()).isEqualTo(shipped ? FULFILLED : List.of());
-              assertThat(run.query(OrderFulfilment::status))
-                  .isEqualTo(shipped ? OrderStatus.SHIPPED : OrderStatus.CANCELLED);
-            });
+          assertThat(end).isIn(COMPLETED, CANCELLED);
+          boolean shipped = end == COMPLETED && !refused;
+          assertThat(remote.effects()).isEqualTo(shipped ? FULFILLED : List.of());
+          assertThat(run.query(OrderFulfilment::status))
+              .isEqualTo(shipped ? OrderStatus.SHIPPED : OrderStatus.CANCELLED);
+        });
   }
 
   private static SimulatedCluster.Builder cluster(RemoteService remote) {

@@ -29,14 +29,13 @@ class CheckoutProperties {
       VirtualCluster.of(3)
           .register(CardCheckout.class, new SimulatedPayments(server))
           .faults(faults.with("outage", "downtime"))
-          .run(
-              cluster -> {
-                var run = cluster.start(CardCheckout::run, "order-42", ORDER);
-                cluster.advanceUpTo(Duration.ofSeconds(8));
-                Runs.sendAfter(cluster, 0, () -> run.cancel("not needed"));
+          .run(cluster -> {
+            var run = cluster.start(CardCheckout::run, "order-42", ORDER);
+            cluster.advanceUpTo(Duration.ofSeconds(8));
+            Runs.sendAfter(cluster, 0, () -> run.cancel("not needed"));
 
-                assertConsistent(Runs.end(run::result), run.query(CardCheckout::status), server);
-              });
+            assertConsistent(Runs.end(run::result), run.query(CardCheckout::status), server);
+          });
     }
   }
 
@@ -47,16 +46,15 @@ class CheckoutProperties {
       VirtualCluster.of(3)
           .register(type)
           .faults(faults.with("outage", "downtime"))
-          .run(
-              cluster -> {
-                var run = cluster.start(type, "order-42", ORDER);
-                cluster.advanceUpTo(Duration.ofSeconds(8));
-                Runs.sendAfter(cluster, 0, () -> run.cancel("not needed"));
+          .run(cluster -> {
+            var run = cluster.start(type, "order-42", ORDER);
+            cluster.advanceUpTo(Duration.ofSeconds(8));
+            Runs.sendAfter(cluster, 0, () -> run.cancel("not needed"));
 
-                RunStatus end = Runs.end(run::result);
-                String json = run.describe().variables().getOrDefault("status", "UNPAID");
-                assertConsistent(end, json.replace("\"", ""), server);
-              });
+            RunStatus end = Runs.end(run::result);
+            String json = run.describe().variables().getOrDefault("status", "UNPAID");
+            assertConsistent(end, json.replace("\"", ""), server);
+          });
     }
   }
 
@@ -66,14 +64,12 @@ class CheckoutProperties {
       VirtualCluster.of(3)
           .register(CardCheckout.class, new SimulatedPayments(server))
           .faults(faults.with("outage", "downtime"))
-          .run(
-              cluster -> {
-                var run =
-                    cluster.start(CardCheckout::run, "order-42", new Order("42", 99, "declined"));
+          .run(cluster -> {
+            var run = cluster.start(CardCheckout::run, "order-42", new Order("42", 99, "declined"));
 
-                assertThat(Runs.end(run::result)).isEqualTo(FAILED);
-                assertThat(server.ledger.statuses()).containsExactly("canceled");
-              });
+            assertThat(Runs.end(run::result)).isEqualTo(FAILED);
+            assertThat(server.ledger.statuses()).containsExactly("canceled");
+          });
     }
   }
 

@@ -311,11 +311,10 @@ class CheckoutTest {
     cluster.advance(Duration.ofHours(5));
     assertThat(cluster.describe(ID).activities())
         .singleElement()
-        .satisfies(
-            activity -> {
-              assertThat(activity.kind() + " " + activity.name()).isEqualTo("retry " + step);
-              assertThat(activity.until()).isNull();
-            });
+        .satisfies(activity -> {
+          assertThat(activity.kind() + " " + activity.name()).isEqualTo("retry " + step);
+          assertThat(activity.until()).isNull();
+        });
   }
 
   private void assertPaid(SimulatedTypedRun<CardCheckout, String> run) {

@@ -17,42 +17,40 @@ final class PlainCheckout {
   static String checkout(WorkflowContext ctx, Order order, Payments payments) {
     var status = ctx.replicated("status", String.class, "UNPAID");
     Duration timeout = Duration.ofSeconds(10);
-    return ctx.saga(
-        saga -> {
-          saga.compensateWith(() -> {});
-          String id =
-              ctx.sideEffect(
-                      "create", String.class, call -> payments.create(order, call.idempotencyKey()))
-                  .notOn(List.of(PaymentRejectedException.class))
-                  .withTimeout(timeout)
-                  .call();
-          saga.compensateWith(
-              () -> {
-                ctx.sideEffect(
-                        "cancelOrRefund",
-                        Void.class,
-                        call -> {
-                          payments.cancelOrRefund(id, call.idempotencyKey());
-                          return null;
-                        })
-                    .withTimeout(timeout)
-                    .call();
-                status.set("UNPAID");
-              });
+    return ctx.saga(saga -> {
+      saga.compensateWith(() -> {});
+      String id =
           ctx.sideEffect(
-                  "confirm",
-                  Void.class,
-                  call -> {
-                    payments.confirm(id, call.idempotencyKey());
-                    return null;
-                  })
+                  "create", String.class, call -> payments.create(order, call.idempotencyKey()))
               .notOn(List.of(PaymentRejectedException.class))
-              .rejectsLateRequests()
               .withTimeout(timeout)
               .call();
-          status.set("PAID");
-          ctx.sleep(Duration.ofSeconds(2));
-          return id;
-        });
+      saga.compensateWith(() -> {
+        ctx.sideEffect(
+                "cancelOrRefund",
+                Void.class,
+                call -> {
+                  payments.cancelOrRefund(id, call.idempotencyKey());
+                  return null;
+                })
+            .withTimeout(timeout)
+            .call();
+        status.set("UNPAID");
+      });
+      ctx.sideEffect(
+              "confirm",
+              Void.class,
+              call -> {
+                payments.confirm(id, call.idempotencyKey());
+                return null;
+              })
+          .notOn(List.of(PaymentRejectedException.class))
+          .rejectsLateRequests()
+          .withTimeout(timeout)
+          .call();
+      status.set("PAID");
+      ctx.sleep(Duration.ofSeconds(2));
+      return id;
+    });
   }
 }

@@ -91,19 +91,16 @@ class ReleasedRunsTest {
     SimulatedServices services = new SimulatedServices(remote);
     VirtualCluster.of(3)
         .register(FirstVersions.Subscriptions.class, services)
-        .run(
-            cluster -> {
-              cluster.start(
-                  FirstVersions.Subscriptions::run,
-                  "s",
-                  new Subscription.Plan("Ann", 500, 11, null));
-              cluster.deploy(Subscription.class, services);
-              cluster.advance(Duration.ofDays(61));
+        .run(cluster -> {
+          cluster.start(
+              FirstVersions.Subscriptions::run, "s", new Subscription.Plan("Ann", 500, 11, null));
+          cluster.deploy(Subscription.class, services);
+          cluster.advance(Duration.ofDays(61));
 
-              assertThat(cluster.describe("s").summary().version()).isEqualTo(2);
-              assertThat(cluster.describe("s").variables()).containsEntry("charged", "14");
-              assertThat(remote.effects()).hasSize(3).containsOnly("500 from Ann");
-            });
+          assertThat(cluster.describe("s").summary().version()).isEqualTo(2);
+          assertThat(cluster.describe("s").variables()).containsEntry("charged", "14");
+          assertThat(remote.effects()).hasSize(3).containsOnly("500 from Ann");
+        });
   }
 
   /** Waits for a run's end, and returns its outcome without the references, which hash a key. */

@@ -77,14 +77,13 @@ class RetryLoopTest {
   }
 
   private WorkflowType<RetryLoop.Request, RetryLoop.Answer> answeringAfter(int failures) {
-    return RetryLoop.type(
-        (context, request, retry) -> {
-          retries.add(retry);
-          if (retry < failures) {
-            throw new IOException("busy");
-          }
-          return "sunny";
-        });
+    return RetryLoop.type((context, request, retry) -> {
+      retries.add(retry);
+      if (retry < failures) {
+        throw new IOException("busy");
+      }
+      return "sunny";
+    });
   }
 
   private RaftoralNode start(WorkflowType<?, ?> type) throws IOException {

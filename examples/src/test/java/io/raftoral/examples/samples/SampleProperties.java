@@ -42,13 +42,12 @@ class SampleProperties {
       @ForAll FaultPlan faults, @ForAll @IntRange(max = 12) int cancelAfter) {
     RemoteService shop = RemoteService.strict();
     cluster(Checkout.class, shop, faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(Checkout::run, "o", new Checkout.Order("book", 1200, "visa"));
-              Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
+        .run(cluster -> {
+          var run = cluster.start(Checkout::run, "o", new Checkout.Order("book", 1200, "visa"));
+          Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
 
-              assertAllOrNothing(Runs.end(run::result), shop, "1200 from visa", "ship book");
-            });
+          assertAllOrNothing(Runs.end(run::result), shop, "1200 from visa", "ship book");
+        });
   }
 
   @Property(seed = "1")
@@ -58,21 +57,20 @@ class SampleProperties {
       @ForAll boolean closed) {
     RemoteService bank = RemoteService.strict();
     cluster(MoneyTransfer.class, bank, faults)
-        .run(
-            cluster -> {
-              var run =
-                  cluster.start(
-                      MoneyTransfer::run, "t", new Transfer("ann", closed ? "closed" : "bob", 500));
-              Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
-              RunStatus end = Runs.end(run::result);
+        .run(cluster -> {
+          var run =
+              cluster.start(
+                  MoneyTransfer::run, "t", new Transfer("ann", closed ? "closed" : "bob", 500));
+          Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
+          RunStatus end = Runs.end(run::result);
 
-              if (closed) {
-                assertThat(end).isIn(FAILED, CANCELLED);
-                assertThat(bank.effects()).isEmpty();
-              } else {
-                assertAllOrNothing(end, bank, "ann -500", "bob +500");
-              }
-            });
+          if (closed) {
+            assertThat(end).isIn(FAILED, CANCELLED);
+            assertThat(bank.effects()).isEmpty();
+          } else {
+            assertAllOrNothing(end, bank, "ann -500", "bob +500");
+          }
+        });
   }
 
   @Property(seed = "1")
@@ -82,23 +80,21 @@ class SampleProperties {
       @ForAll boolean soldOut) {
     RemoteService agency = RemoteService.strict();
     cluster(TripBooking.class, agency, faults)
-        .run(
-            cluster -> {
-              var run =
-                  cluster.start(TripBooking::run, "t", new Trip("Rome", soldOut ? "car" : ""));
-              Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
-              RunStatus end = Runs.end(run::result);
+        .run(cluster -> {
+          var run = cluster.start(TripBooking::run, "t", new Trip("Rome", soldOut ? "car" : ""));
+          Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
+          RunStatus end = Runs.end(run::result);
 
-              if (soldOut) {
-                assertThat(end).isIn(COMPLETED, CANCELLED);
-                assertThat(agency.effects()).isEmpty();
-              } else {
-                assertAllOrNothing(end, agency, "hotel in Rome", "flight in Rome", "car in Rome");
-              }
-              if (end == COMPLETED) {
-                assertThat(run.result().bookings()).hasSameSizeAs(agency.effects());
-              }
-            });
+          if (soldOut) {
+            assertThat(end).isIn(COMPLETED, CANCELLED);
+            assertThat(agency.effects()).isEmpty();
+          } else {
+            assertAllOrNothing(end, agency, "hotel in Rome", "flight in Rome", "car in Rome");
+          }
+          if (end == COMPLETED) {
+            assertThat(run.result().bookings()).hasSameSizeAs(agency.effects());
+          }
+        });
   }
 
   @Property(seed = "1")
@@ -107,13 +103,12 @@ class SampleProperties {
     RemoteService payments = RemoteService.strict();
     cluster(SaleOrder.class, payments, faults)
         .queue(SaleOrder.PAYMENTS, QueueLimits.atMost(1))
-        .run(
-            cluster -> {
-              var run = cluster.start(SaleOrder::run, "o", "book");
-              Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
+        .run(cluster -> {
+          var run = cluster.start(SaleOrder::run, "o", "book");
+          Runs.sendAfter(cluster, cancelAfter, () -> run.cancel("not needed"));
 
-              assertAllOrNothing(Runs.end(run::result), payments, "payment of book");
-            });
+          assertAllOrNothing(Runs.end(run::result), payments, "payment of book");
+        });
   }
 
   @Property(seed = "1")
@@ -123,27 +118,25 @@ class SampleProperties {
       @ForAll boolean bySignal) {
     RemoteService billing = RemoteService.strict();
     cluster(Subscription.class, billing, faults)
-        .run(
-            cluster -> {
-              Instant start = cluster.now();
-              var run = cluster.start(Subscription::run, "s", new Plan("Ann", 500, 0, start));
-              cluster.advance(Duration.ofDays(1));
-              // Sent as a signal, because a delayed call can outlast an update's timeout.
-              run.signal("upgrade", 800);
-              // The cancellation arrives at about the time of the second period's charge.
-              cluster.advance(
-                  Duration.between(cluster.now(), start.plus(Duration.ofDays(30))).minusSeconds(1));
-              Runs.sendAfter(
-                  cluster,
-                  cancelAfter,
-                  bySignal ? () -> run.signal(Subscription::cancel) : () -> run.cancel("moved"));
+        .run(cluster -> {
+          Instant start = cluster.now();
+          var run = cluster.start(Subscription::run, "s", new Plan("Ann", 500, 0, start));
+          cluster.advance(Duration.ofDays(1));
+          // Sent as a signal, because a delayed call can outlast an update's timeout.
+          run.signal("upgrade", 800);
+          // The cancellation arrives at about the time of the second period's charge.
+          cluster.advance(
+              Duration.between(cluster.now(), start.plus(Duration.ofDays(30))).minusSeconds(1));
+          Runs.sendAfter(
+              cluster,
+              cancelAfter,
+              bySignal ? () -> run.signal(Subscription::cancel) : () -> run.cancel("moved"));
 
-              assertThat(Runs.end(run::result)).isEqualTo(bySignal ? COMPLETED : CANCELLED);
-              List<String> paid = new ArrayList<>(List.of("500 from Ann", "300 from Ann"));
-              paid.addAll(
-                  Collections.nCopies(run.query(Subscription::charged) - 1, "800 from Ann"));
-              assertThat(billing.effects()).isEqualTo(paid).hasSizeLessThanOrEqualTo(3);
-            });
+          assertThat(Runs.end(run::result)).isEqualTo(bySignal ? COMPLETED : CANCELLED);
+          List<String> paid = new ArrayList<>(List.of("500 from Ann", "300 from Ann"));
+          paid.addAll(Collections.nCopies(run.query(Subscription::charged) - 1, "800 from Ann"));
+          assertThat(billing.effects()).isEqualTo(paid).hasSizeLessThanOrEqualTo(3);
+        });
   }
 
   @Property(seed = "1")
@@ -152,22 +145,18 @@ class SampleProperties {
     VirtualCluster.of(3)
         .register(Purchase.type())
         .faults(faults)
-        .run(
-            cluster -> {
-              var run =
-                  cluster.start(Purchase.type(), "p", new Purchase.Request("laptop", 2_000, 3));
-              Runnable change = () -> run.signal("change-amount", 999_900);
-              if (changesFirst) change.run();
-              run.signal(
-                  "decision", new Purchase.Decision(true, "Mia", changesFirst ? 2_000 : null));
-              Runs.sendAfter(cluster, 0, change);
-              if (cancels) Runs.sendAfter(cluster, 0, () -> run.cancel("not needed"));
+        .run(cluster -> {
+          var run = cluster.start(Purchase.type(), "p", new Purchase.Request("laptop", 2_000, 3));
+          Runnable change = () -> run.signal("change-amount", 999_900);
+          if (changesFirst) change.run();
+          run.signal("decision", new Purchase.Decision(true, "Mia", changesFirst ? 2_000 : null));
+          Runs.sendAfter(cluster, 0, change);
+          if (cancels) Runs.sendAfter(cluster, 0, () -> run.cancel("not needed"));
 
-              if (Runs.end(run::result) == CANCELLED && cancels) return;
-              assertThat(run.result())
-                  .isEqualTo(
-                      new Purchase.Answer(!changesFirst, changesFirst ? 999_900 : 2_000, "Mia"));
-            });
+          if (Runs.end(run::result) == CANCELLED && cancels) return;
+          assertThat(run.result())
+              .isEqualTo(new Purchase.Answer(!changesFirst, changesFirst ? 999_900 : 2_000, "Mia"));
+        });
   }
 
   @Example

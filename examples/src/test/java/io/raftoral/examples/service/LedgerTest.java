@@ -59,9 +59,8 @@ class LedgerTest {
     List<String> lines = Files.readAllLines(file);
     assertThat(lines).hasSize(2);
     assertThat(lines)
-        .allSatisfy(
-            line ->
-                assertThat(JsonMapper.shared().readValue(line, ServiceCall.class)).isEqualTo(CALL));
+        .allSatisfy(line ->
+            assertThat(JsonMapper.shared().readValue(line, ServiceCall.class)).isEqualTo(CALL));
   }
 
   @Test

@@ -226,9 +226,8 @@ public final class LargeMedia {
 
   static Map<String, @Nullable Object> inMap(Map<?, ?> plain, UnaryOperator<String> change) {
     Map<String, @Nullable Object> changed = new LinkedHashMap<>();
-    plain.forEach(
-        (key, value) ->
-            changed.put(String.valueOf(key), value == null ? null : inPlain(value, change)));
+    plain.forEach((key, value) ->
+        changed.put(String.valueOf(key), value == null ? null : inPlain(value, change)));
     return changed;
   }
 

@@ -181,11 +181,9 @@ public final class LibraryValues {
       return plain;
     }
     List<List<@Nullable Object>> entries = new ArrayList<>();
-    map.forEach(
-        (key, value) ->
-            entries.add(
-                Arrays.asList(
-                    encodeOrStringify(key, depth + 1), encodeOrStringify(value, depth + 1))));
+    map.forEach((key, value) ->
+        entries.add(
+            Arrays.asList(encodeOrStringify(key, depth + 1), encodeOrStringify(value, depth + 1))));
     return withTypeTag("map", entries);
   }
 
@@ -219,13 +217,12 @@ public final class LibraryValues {
   /** Restores a map that {@link #writeAll} converted, omitting null values. */
   public Map<String, Object> readAll(Map<String, ? extends @Nullable Object> plain) {
     Map<String, Object> values = new LinkedHashMap<>();
-    plain.forEach(
-        (key, each) -> {
-          Object value = read(each);
-          if (value != null) {
-            values.put(key, value);
-          }
-        });
+    plain.forEach((key, each) -> {
+      Object value = read(each);
+      if (value != null) {
+        values.put(key, value);
+      }
+    });
     return values;
   }
 
@@ -287,9 +284,8 @@ public final class LibraryValues {
       case "map" -> {
         Map<@Nullable Object, @Nullable Object> map = new LinkedHashMap<>();
         ((List<?>) value)
-            .forEach(
-                entry ->
-                    map.put(read(((List<?>) entry).getFirst()), read(((List<?>) entry).getLast())));
+            .forEach(entry ->
+                map.put(read(((List<?>) entry).getFirst()), read(((List<?>) entry).getLast())));
         yield map;
       }
       case "enum" -> constant((List<?>) value);

@@ -86,14 +86,13 @@ class AnswerStreamBranchesTest {
   @Test
   void handlersAnswerButTheirParallelCallsDoNot() {
     var type =
-        agent(
-            context -> {
-              context.<String>onSignal(
-                  "tell", String.class, text -> researchAndAnswer(context, 1, text));
-              context.<String, String>onUpdate(
-                  "ask", String.class, String.class, text -> researchAndAnswer(context, 2, text));
-              return researchAndAnswer(context, 1, context.receive("end", String.class));
-            });
+        agent(context -> {
+          context.<String>onSignal(
+              "tell", String.class, text -> researchAndAnswer(context, 1, text));
+          context.<String, String>onUpdate(
+              "ask", String.class, String.class, text -> researchAndAnswer(context, 2, text));
+          return researchAndAnswer(context, 1, context.receive("end", String.class));
+        });
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "a", "");
       run.signal("tell", "signal");

@@ -58,23 +58,22 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
         AiServices.builder(service)
             .chatModel(model(model))
             .toolArgumentsErrorHandler(ToolArgumentsErrorHandler.sendExceptionMessageToLlm())
-            .toolExecutionErrorHandler(
-                (error, context) -> {
-                  if (context.rawError() instanceof ServiceTool.ElsewhereException wrongThread) {
-                    throw wrongThread;
-                  }
-                  ToolCalls.throwIfNotForModel(context.rawError());
-                  ToolCalls.throwIfNotForModel(error);
-                  return switch (error) {
-                    case WorkflowCancelledException cancelled -> throw cancelled;
-                    case OutcomeUnknownException unknown -> throw unknown;
-                    default ->
-                        ToolErrorHandlerResult.text(
-                            error.getMessage() == null
-                                ? error.getClass().getName()
-                                : error.getMessage());
-                  };
-                });
+            .toolExecutionErrorHandler((error, context) -> {
+              if (context.rawError() instanceof ServiceTool.ElsewhereException wrongThread) {
+                throw wrongThread;
+              }
+              ToolCalls.throwIfNotForModel(context.rawError());
+              ToolCalls.throwIfNotForModel(error);
+              return switch (error) {
+                case WorkflowCancelledException cancelled -> throw cancelled;
+                case OutcomeUnknownException unknown -> throw unknown;
+                default ->
+                    ToolErrorHandlerResult.text(
+                        error.getMessage() == null
+                            ? error.getClass().getName()
+                            : error.getMessage());
+              };
+            });
     List<AiServiceTool> all = adaptTools(objects);
     return all.isEmpty() ? builder : builder.tools(all);
   }

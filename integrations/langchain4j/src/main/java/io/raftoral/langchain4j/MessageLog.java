@@ -44,11 +44,10 @@ public record MessageLog(List<Entry> entries) {
   static MessageLog of(List<ChatMessage> messages) {
     return new MessageLog(
         messages.stream()
-            .map(
-                each ->
-                    each instanceof AiMessage aiMessage
-                        ? new Entry(RecordedModel.write(aiMessage, null), null)
-                        : new Entry(null, MessageMedia.plain(each)))
+            .map(each ->
+                each instanceof AiMessage aiMessage
+                    ? new Entry(RecordedModel.write(aiMessage, null), null)
+                    : new Entry(null, MessageMedia.plain(each)))
             .toList());
   }
 

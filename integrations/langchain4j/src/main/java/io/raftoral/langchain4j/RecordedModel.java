@@ -152,10 +152,9 @@ final class RecordedModel implements ChatModel {
     return new ModelAnswer.Message(
         aiMessage.text(),
         aiMessage.toolExecutionRequests().stream()
-            .map(
-                each ->
-                    new ModelAnswer.ToolRequest(
-                        text(each.id()), "function", each.name(), text(each.arguments())))
+            .map(each ->
+                new ModelAnswer.ToolRequest(
+                    text(each.id()), "function", each.name(), text(each.arguments())))
             .toList(),
         finish == null ? null : finish.name(),
         VALUES.writeAll(MessageMedia.withPlainImages(aiMessage.attributes())),
@@ -193,13 +192,12 @@ final class RecordedModel implements ChatModel {
         .thinking(message.details().get(THINKING) instanceof String thinking ? thinking : null)
         .toolExecutionRequests(
             message.tools().stream()
-                .map(
-                    each ->
-                        ToolExecutionRequest.builder()
-                            .id(each.id())
-                            .name(each.name())
-                            .arguments(each.arguments())
-                            .build())
+                .map(each ->
+                    ToolExecutionRequest.builder()
+                        .id(each.id())
+                        .name(each.name())
+                        .arguments(each.arguments())
+                        .build())
                 .toList())
         .attributes(MessageMedia.withImages(VALUES.readAll(message.metadata())))
         .build();

@@ -58,12 +58,11 @@ final class RecordedTools implements ToolProvider {
     ToolProviderResult.Builder tools = ToolProviderResult.builder();
     offer
         .tools()
-        .forEach(
-            each ->
-                tools.add(
-                    ServiceTool.marked(ToolSpecification.fromJson(each.specification())),
-                    executor,
-                    each.behavior()));
+        .forEach(each ->
+            tools.add(
+                ServiceTool.marked(ToolSpecification.fromJson(each.specification())),
+                executor,
+                each.behavior()));
     return tools.build();
   }
 
@@ -110,10 +109,9 @@ final class RecordedTools implements ToolProvider {
           .stream()
               .filter(each -> each.name().equals(name))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IllegalStateException(
-                          "tool " + name + " is no longer offered, and was not called"))
+              .orElseThrow(() ->
+                  new IllegalStateException(
+                      "tool " + name + " is no longer offered, and was not called"))
               .toolExecutor();
     }
   }

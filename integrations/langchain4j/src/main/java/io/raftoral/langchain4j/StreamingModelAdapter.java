@@ -43,11 +43,10 @@ final class StreamingModelAdapter implements ChatModel {
             fullResponse.completeExceptionally(failed);
           }
         };
-    ModelCalls.countedByCaller(
-        () -> {
-          model.chat(request, handler);
-          return fullResponse;
-        });
+    ModelCalls.countedByCaller(() -> {
+      model.chat(request, handler);
+      return fullResponse;
+    });
     try {
       return fullResponse.get();
     } catch (ExecutionException failed) {

@@ -192,12 +192,11 @@ class AiServiceTest {
     cluster
         .everyStepOf(SupportAgent::run, "s", "my money, please")
         .withRequests(client -> client.handle("s", String.class).signal("approve", "yes", "ada-1"))
-        .withCheck(
-            run ->
-                assertThat(provider.requests())
-                    .extracting(ScriptedRequest::turn)
-                    .contains(0, 1, 2)
-                    .hasSizeBetween(3, 4))
+        .withCheck(run ->
+            assertThat(provider.requests())
+                .extracting(ScriptedRequest::turn)
+                .contains(0, 1, 2)
+                .hasSizeBetween(3, 4))
         .survives(Disaster.COLD_RESTART);
     assertThat(shop.refunds).isEqualTo(Map.of("ada-1", 1_999));
   }
@@ -242,11 +241,10 @@ class AiServiceTest {
             .apiKey("none")
             .modelName("scripted")
             .build();
-    assertThatCode(
-            () ->
-                Raftoral.node("n1")
-                    .lint(LintPolicy.parse("error"))
-                    .register(SupportAgent.class, model, shop))
+    assertThatCode(() ->
+            Raftoral.node("n1")
+                .lint(LintPolicy.parse("error"))
+                .register(SupportAgent.class, model, shop))
         .doesNotThrowAnyException();
   }
 

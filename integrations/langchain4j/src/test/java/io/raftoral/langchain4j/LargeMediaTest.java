@@ -269,11 +269,10 @@ class LargeMediaTest {
 
   @Test
   void theStrictestLintFindsNothingInAConversation() {
-    assertThatCode(
-            () ->
-                Raftoral.node("n1")
-                    .lint(LintPolicy.parse("error"))
-                    .register(Talk.class, withStore(), claude, camera))
+    assertThatCode(() ->
+            Raftoral.node("n1")
+                .lint(LintPolicy.parse("error"))
+                .register(Talk.class, withStore(), claude, camera))
         .doesNotThrowAnyException();
   }
 

@@ -147,15 +147,12 @@ class RetriesTest {
 
   @Test
   void aWrappedModelIsRejectedUntilItsRetriesAreDisabled() {
-    assertThatThrownBy(
-            () ->
-                DURABLE.model(
-                    new Fallback(List.of(openAi().maxRetries(0).build(), openAi().build()))))
+    assertThatThrownBy(() ->
+            DURABLE.model(new Fallback(List.of(openAi().maxRetries(0).build(), openAi().build()))))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll(Fallback.class.getName(), "OpenAiChatModel", "maxRetries(0)");
-    assertThatThrownBy(
-            () ->
-                ask(DURABLE.model(new Fallback(List.of(openAi().maxRetries(0).build()))), "hello"))
+    assertThatThrownBy(() ->
+            ask(DURABLE.model(new Fallback(List.of(openAi().maxRetries(0).build()))), "hello"))
         .hasMessageContaining("503");
     assertThat(provider.requests()).hasSize(ATTEMPTS);
   }

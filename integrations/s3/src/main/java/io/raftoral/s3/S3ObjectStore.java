@@ -92,11 +92,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   }
 
   private void upload(String name, long bytes, RequestBody body) throws IOException {
-    call(
-        () ->
-            client.putObject(
-                put -> put.bucket(bucket).key(root + name).overrideConfiguration(timeout(bytes)),
-                body));
+    call(() ->
+        client.putObject(
+            put -> put.bucket(bucket).key(root + name).overrideConfiguration(timeout(bytes)),
+            body));
   }
 
   @Override
@@ -107,14 +106,13 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             .key(root + name)
             .overrideConfiguration(timeout(0))
             .build();
-    return call(
-        () -> {
-          try {
-            return Optional.of(client.getObject(request, S3ObjectStore::read));
-          } catch (NoSuchKeyException missing) {
-            return Optional.empty();
-          }
-        });
+    return call(() -> {
+      try {
+        return Optional.of(client.getObject(request, S3ObjectStore::read));
+      } catch (NoSuchKeyException missing) {
+        return Optional.empty();
+      }
+    });
   }
 
   /**
@@ -145,16 +143,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             .build();
     // A page may be empty although more follow, and SeaweedFS repeats the start key of a versioned
     // bucket.
-    return call(
-        () ->
-            client.listObjectsV2Paginator(request).contents().stream()
-                .map(object -> object.key().substring(root.length()))
-                .filter(name -> name.compareTo(after) > 0 && !name.endsWith("/"))
-                .distinct()
-                .limit(limit + LOOKAHEAD)
-                .sorted()
-                .limit(limit)
-                .toList());
+    return call(() ->
+        client.listObjectsV2Paginator(request).contents().stream()
+            .map(object -> object.key().substring(root.length()))
+            .filter(name -> name.compareTo(after) > 0 && !name.endsWith("/"))
+            .distinct()
+            .limit(limit + LOOKAHEAD)
+            .sorted()
+            .limit(limit)
+            .toList());
   }
 
   @Override
@@ -179,26 +176,24 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   public void erase(String name) throws IOException {
     String key = root + name;
     Optional<String> current =
-        call(
-            () -> {
-              try {
-                return Optional.ofNullable(
-                    client
-                        .headObject(
-                            head -> head.bucket(bucket).key(key).overrideConfiguration(timeout(0)))
-                        .versionId());
-              } catch (NoSuchKeyException missing) {
-                return Optional.empty();
-              }
-            });
+        call(() -> {
+          try {
+            return Optional.ofNullable(
+                client
+                    .headObject(
+                        head -> head.bucket(bucket).key(key).overrideConfiguration(timeout(0)))
+                    .versionId());
+          } catch (NoSuchKeyException missing) {
+            return Optional.empty();
+          }
+        });
     if (current.isPresent()) {
       // A retried upload may have left several versions. The current one goes last, so that the
       // object stays listed until all are gone.
       ListObjectVersionsResponse listed =
-          call(
-              () ->
-                  client.listObjectVersions(
-                      list -> list.bucket(bucket).prefix(key).overrideConfiguration(timeout(0))));
+          call(() ->
+              client.listObjectVersions(
+                  list -> list.bucket(bucket).prefix(key).overrideConfiguration(timeout(0))));
       for (var version : listed.versions()) {
         if (version.key().equals(key) && !version.versionId().equals(current.get())) {
           deleteVersion(name, version.versionId());
@@ -221,13 +216,12 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   private boolean deleteVersion(String name, @Nullable String version) throws IOException {
     return Boolean.TRUE.equals(
         call(() ->
-                client.deleteObject(
-                    delete ->
-                        delete
-                            .bucket(bucket)
-                            .key(root + name)
-                            .versionId(version)
-                            .overrideConfiguration(timeout(0))))
+                client.deleteObject(delete ->
+                    delete
+                        .bucket(bucket)
+                        .key(root + name)
+                        .versionId(version)
+                        .overrideConfiguration(timeout(0))))
             .deleteMarker());
   }
 

@@ -54,10 +54,8 @@ record ExportDatabase(String url) {
         .atMost(Duration.ofMinutes(3))
         .pollInterval(Duration.ofMillis(500))
         .ignoreExceptions()
-        .untilAsserted(
-            () ->
-                assertThat(query("SELECT count(*) FROM raftoral_runs"))
-                    .containsExactly("" + count));
+        .untilAsserted(() ->
+            assertThat(query("SELECT count(*) FROM raftoral_runs")).containsExactly("" + count));
   }
 
   Path saveHistory(String workflowId, Path file) throws SQLException, IOException {

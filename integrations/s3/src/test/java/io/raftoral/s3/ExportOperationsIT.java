@@ -166,11 +166,10 @@ class ExportOperationsIT {
       await().atMost(MAX_WAIT).until(() -> attempts.get() > 3);
       await()
           .atMost(MAX_WAIT)
-          .until(
-              () ->
-                  database
-                      .query("SELECT pid FROM pg_stat_activity WHERE usename = 'raftoral'")
-                      .isEmpty());
+          .until(() ->
+              database
+                  .query("SELECT pid FROM pg_stat_activity WHERE usename = 'raftoral'")
+                  .isEmpty());
       admin.commit();
       database.awaitRuns(1);
     }
@@ -234,16 +233,15 @@ class ExportOperationsIT {
               .redirectError(ProcessBuilder.Redirect.DISCARD);
       await()
           .atMost(MAX_WAIT)
-          .untilAsserted(
-              () -> {
-                Process browser = chromium.start();
-                try {
-                  assertThat(browser.waitFor()).isZero();
-                } finally {
-                  browser.destroy();
-                }
-                assertThat(page).content(UTF_8).contains("read from the export", "charge");
-              });
+          .untilAsserted(() -> {
+            Process browser = chromium.start();
+            try {
+              assertThat(browser.waitFor()).isZero();
+            } finally {
+              browser.destroy();
+            }
+            assertThat(page).content(UTF_8).contains("read from the export", "charge");
+          });
       assertThat(page).content(UTF_8).doesNotContain("Restart", "Delete");
     }
   }

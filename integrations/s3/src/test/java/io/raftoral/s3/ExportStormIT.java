@@ -93,10 +93,8 @@ class ExportStormIT {
   private void injectFaults(int round, RaftoralClient client, DatabaseServer postgres, SeaweedFs s3)
       throws IOException {
     awaitOrders(30);
-    eventually(
-        () ->
-            client.start(
-                ExportStormNode.DOCUMENT, "document-" + round, "a".repeat(DOCUMENT_CHARS)));
+    eventually(() ->
+        client.start(ExportStormNode.DOCUMENT, "document-" + round, "a".repeat(DOCUMENT_CHARS)));
     awaitOrders(5 + round * 17 % 50);
     boolean killsDatabase = round % 2 == 0;
     boolean killsBucket = round % 4 < 2;

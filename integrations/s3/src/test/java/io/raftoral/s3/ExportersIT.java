@@ -199,10 +199,9 @@ class ExportersIT {
       client.start(ORDER, "last", "").result();
       await()
           .atMost(MAX_WAIT)
-          .untilAsserted(
-              () ->
-                  assertThat(node.health().problems().toString())
-                      .contains("run 2 of workflow \"bad\"", "violates check constraint"));
+          .untilAsserted(() ->
+              assertThat(node.health().problems().toString())
+                  .contains("run 2 of workflow \"bad\"", "violates check constraint"));
 
       client.detachExporter("db");
       client.skipExport("db", "bad", 2);

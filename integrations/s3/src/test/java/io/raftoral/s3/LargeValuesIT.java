@@ -255,9 +255,8 @@ class LargeValuesIT {
   }
 
   private void assertAlive() {
-    processes.forEach(
-        (name, process) ->
-            assertThat(process.isAlive()).as("%s is alive; see %s", name, directory).isTrue());
+    processes.forEach((name, process) ->
+        assertThat(process.isAlive()).as("%s is alive; see %s", name, directory).isTrue());
   }
 
   private void await(String what, Callable<Boolean> condition) {

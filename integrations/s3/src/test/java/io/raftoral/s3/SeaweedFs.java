@@ -90,13 +90,12 @@ final class SeaweedFs implements AutoCloseable {
           .atMost(Duration.ofMinutes(2))
           .failFast("SeaweedFS has exited, see " + log, () -> !started.isAlive())
           .ignoreExceptions()
-          .untilAsserted(
-              () -> {
-                if (client.listBuckets().buckets().isEmpty()) {
-                  client.createBucket(create -> create.bucket(BUCKET));
-                }
-                S3ObjectStore.of(client, BUCKET, "").put("ready", new byte[4096]);
-              });
+          .untilAsserted(() -> {
+            if (client.listBuckets().buckets().isEmpty()) {
+              client.createBucket(create -> create.bucket(BUCKET));
+            }
+            S3ObjectStore.of(client, BUCKET, "").put("ready", new byte[4096]);
+          });
     }
   }
 

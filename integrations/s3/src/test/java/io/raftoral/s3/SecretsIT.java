@@ -273,11 +273,10 @@ class SecretsIT {
         s3.listObjectVersionsPaginator(list -> list.bucket(SeaweedFs.BUCKET)).versions()) {
       if (!version.key().endsWith("/")
           && hasSecret(
-              s3.getObject(
-                  get ->
-                      get.bucket(SeaweedFs.BUCKET)
-                          .key(version.key())
-                          .versionId(version.versionId())))) {
+              s3.getObject(get ->
+                  get.bucket(SeaweedFs.BUCKET)
+                      .key(version.key())
+                      .versionId(version.versionId())))) {
         found.add(version.key());
       }
     }

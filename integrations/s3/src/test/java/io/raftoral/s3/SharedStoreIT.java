@@ -115,11 +115,10 @@ class SharedStoreIT {
   private static void awaitProblem(RaftoralNode node) {
     await()
         .atMost(MAX_WAIT)
-        .untilAsserted(
-            () ->
-                assertThat(node.health().problems())
-                    .extracting(NodeProblem::kind)
-                    .contains("payload-store"));
+        .untilAsserted(() ->
+            assertThat(node.health().problems())
+                .extracting(NodeProblem::kind)
+                .contains("payload-store"));
   }
 
   @ParameterizedTest

@@ -27,7 +27,8 @@ class WebIdentityTest {
       <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
       <AccessKeyId>assumed-key</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
       <SessionToken>session</SessionToken><Expiration>2200-01-01T00:00:00Z</Expiration>
-      </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>""";
+      </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>\
+      """;
 
   @Test
   void aTokenFileIsExchangedForTheCredentialsThatSignRequests(@TempDir Path directory)

@@ -40,11 +40,10 @@ final class CodecWait {
   /** Blocks until the codec can encrypt a test value. Returns true if the first attempt failed. */
   boolean awaitEncryption() {
     int[] tries = {0};
-    retry(
-        () -> {
-          tries[0]++;
-          return envelopes.seal(PROBE);
-        });
+    retry(() -> {
+      tries[0]++;
+      return envelopes.seal(PROBE);
+    });
     return tries[0] > 1;
   }
 

@@ -64,10 +64,9 @@ final class CommitResolution {
   private static boolean isFree(TransactionScope scope, String key) throws SQLException {
     try {
       return scope.<Boolean, RuntimeException>inTransaction(
-          StatementCanceller.<Boolean, RuntimeException>around(
-              connection -> {
-                throw new ProbeResult(StepTable.claim(connection, key));
-              }));
+          StatementCanceller.<Boolean, RuntimeException>around(connection -> {
+            throw new ProbeResult(StepTable.claim(connection, key));
+          }));
     } catch (ProbeResult probe) {
       return probe.keyWasFree;
     }

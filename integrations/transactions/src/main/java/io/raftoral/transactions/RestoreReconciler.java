@@ -139,10 +139,9 @@ public final class RestoreReconciler {
   /** Returns the lost steps among another service's records, which are mapped by operation key. */
   public List<LostStep> compare(Map<String, String> records) {
     Map<String, String> byKey = new LinkedHashMap<>();
-    records.forEach(
-        (key, line) ->
-            readings(StepKey.encode(key))
-                .forEach(each -> byKey.merge(each, line, (first, next) -> first + " | " + next)));
+    records.forEach((key, line) ->
+        readings(StepKey.encode(key))
+            .forEach(each -> byKey.merge(each, line, (first, next) -> first + " | " + next)));
     return lostAmong(List.copyOf(byKey.keySet())).stream()
         .map(key -> step(key, "", "", null, byKey.get(key)))
         .toList();
@@ -389,9 +388,8 @@ public final class RestoreReconciler {
     do {
       Sent last = page.isEmpty() ? null : page.getLast();
       page =
-          scope.inTransaction(
-              connection ->
-                  SentStartTable.page(connection, cluster.id(), restored.firstLostRun(), last));
+          scope.inTransaction(connection ->
+              SentStartTable.page(connection, cluster.id(), restored.firstLostRun(), last));
       for (Sent sent : page) {
         StartTable.Row start = sent.start();
         waiting.remove(start.id());
@@ -402,18 +400,17 @@ public final class RestoreReconciler {
         }
       }
     } while (!page.isEmpty());
-    waiting.forEach(
-        (id, start) -> {
-          Long open = openRuns.get(start.workflowId());
-          if (start.needsNewRun() && open != null) {
-            add(
-                lostStarts,
-                start.workflowId(),
-                "start " + id + " in raftoral_starts will have no effect: " + repeatAfter(open));
-          } else if (orders.containsKey(start.workflowId())) {
-            orders.get(start.workflowId()).add(start.requestIds(), true);
-          }
-        });
+    waiting.forEach((id, start) -> {
+      Long open = openRuns.get(start.workflowId());
+      if (start.needsNewRun() && open != null) {
+        add(
+            lostStarts,
+            start.workflowId(),
+            "start " + id + " in raftoral_starts will have no effect: " + repeatAfter(open));
+      } else if (orders.containsKey(start.workflowId())) {
+        orders.get(start.workflowId()).add(start.requestIds(), true);
+      }
+    });
     orders.forEach(this::restoreOrder);
   }
 

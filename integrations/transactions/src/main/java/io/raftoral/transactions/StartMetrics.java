@@ -50,9 +50,8 @@ public final class StartMetrics implements MeterBinder {
 
   private double total(ToLongFunction<StartCounts> count) {
     return starts.stream()
-        .mapToDouble(
-            each ->
-                each.hasCurrentCounts() ? (double) count.applyAsLong(each.counts()) : Double.NaN)
+        .mapToDouble(each ->
+            each.hasCurrentCounts() ? (double) count.applyAsLong(each.counts()) : Double.NaN)
         .sum();
   }
 }

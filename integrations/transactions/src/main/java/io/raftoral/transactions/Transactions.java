@@ -595,12 +595,11 @@ public final class Transactions extends WorkflowStarts {
   void record(String type, String id, String input, StartOptions options) {
     checkStart(id, input, options);
     try {
-      scope.<@Nullable Void, RuntimeException>join(
-          connection -> {
-            Connection checked = BodyConnection.checked(connection);
-            StartTable.insert(checked, outbox, type, id, envelopes.seal(input), options, envelopes);
-            return null;
-          });
+      scope.<@Nullable Void, RuntimeException>join(connection -> {
+        Connection checked = BodyConnection.checked(connection);
+        StartTable.insert(checked, outbox, type, id, envelopes.seal(input), options, envelopes);
+        return null;
+      });
     } catch (SQLException failed) {
       throw transactionFailure("the start of workflow \"" + id + "\"", failed);
     }

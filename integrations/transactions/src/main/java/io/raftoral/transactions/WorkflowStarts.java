@@ -171,9 +171,7 @@ public abstract class WorkflowStarts {
         ServiceLoader.load(AnnotatedClasses.class, AnnotatedClasses.class.getClassLoader())
             .findFirst()
             .or(() -> ServiceLoader.load(AnnotatedClasses.class).findFirst())
-            .orElseThrow(
-                () ->
-                    new ConfigurationException(
-                        "keep the META-INF/services files when shading jars"));
+            .orElseThrow(() ->
+                new ConfigurationException("keep the META-INF/services files when shading jars"));
   }
 }

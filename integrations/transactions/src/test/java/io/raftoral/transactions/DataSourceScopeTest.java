@@ -34,13 +34,11 @@ class DataSourceScopeTest {
                     });
     DataSourceScope scope = new DataSourceScope(() -> faulty, DataSourceScope.AS_CONFIGURED);
 
-    assertThatThrownBy(
-            () ->
-                scope.inTransaction(
-                    connection -> {
-                      Database.update(connection, "INSERT INTO orders VALUES (1)");
-                      throw failure;
-                    }))
+    assertThatThrownBy(() ->
+            scope.inTransaction(connection -> {
+              Database.update(connection, "INSERT INTO orders VALUES (1)");
+              throw failure;
+            }))
         .isSameAs(failure);
 
     assertThat(physical.isClosed()).isTrue();

@@ -48,13 +48,12 @@ class EncryptedRowsTest {
                       .call();
               return signalValue + stepResult;
             });
-    transactions.<@Nullable Void, RuntimeException>inTransaction(
-        connection -> {
-          transactions
-              .with(StartOptions.DEFAULT.withSignal("word", "Ada says "))
-              .start(type, "g", "Ada");
-          return null;
-        });
+    transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      transactions
+          .with(StartOptions.DEFAULT.withSignal("word", "Ada says "))
+          .start(type, "g", "Ada");
+      return null;
+    });
     assertThat(
             database.number(
                 "SELECT count(*) FROM raftoral_starts WHERE input LIKE 'encrypted(%' AND options LIKE '%encrypted(%'"))

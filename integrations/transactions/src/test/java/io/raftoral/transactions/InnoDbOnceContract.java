@@ -24,18 +24,17 @@ abstract class InnoDbOnceContract extends ServerOnceContract {
                 + state
                 + "' SET MESSAGE_TEXT = 'closed'");
     AtomicInteger runs = new AtomicInteger();
-    assertThatThrownBy(
-            () ->
-                Transactions.of(source())
-                    .withPatience(Duration.ofSeconds(2))
-                    .step(
-                        effect("shop/signal/1/" + state, true),
-                        Integer.class,
-                        connection -> {
-                          runs.incrementAndGet();
-                          Database.update(connection, "INSERT INTO payments VALUES ('o-1', 1)");
-                          return 1;
-                        }))
+    assertThatThrownBy(() ->
+            Transactions.of(source())
+                .withPatience(Duration.ofSeconds(2))
+                .step(
+                    effect("shop/signal/1/" + state, true),
+                    Integer.class,
+                    connection -> {
+                      runs.incrementAndGet();
+                      Database.update(connection, "INSERT INTO payments VALUES ('o-1', 1)");
+                      return 1;
+                    }))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageContaining("closed");
     assertThat(runs).hasValue(1);

@@ -141,24 +141,23 @@ class ManualCheckoutTest {
     VirtualCluster.of(3)
         .register(Page.Checkout.class, transactions)
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(Page.Checkout::run, "order-42", ORDER);
-              cluster.advance(Duration.ofMillis(100));
-              try {
-                run.cancel("changed my mind");
-              } catch (RefusedException tooLate) {
-                assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
-              }
-              int booked = 1999;
-              try {
-                run.result();
-              } catch (WorkflowFailedException ended) {
-                assertThat(ended.status()).isEqualTo(RunStatus.CANCELLED);
-                booked = 0;
-              }
+        .run(cluster -> {
+          var run = cluster.start(Page.Checkout::run, "order-42", ORDER);
+          cluster.advance(Duration.ofMillis(100));
+          try {
+            run.cancel("changed my mind");
+          } catch (RefusedException tooLate) {
+            assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+          }
+          int booked = 1999;
+          try {
+            run.result();
+          } catch (WorkflowFailedException ended) {
+            assertThat(ended.status()).isEqualTo(RunStatus.CANCELLED);
+            booked = 0;
+          }
 
-              assertThat(bookedCents()).isEqualTo(booked);
-            });
+          assertThat(bookedCents()).isEqualTo(booked);
+        });
   }
 }

@@ -42,12 +42,10 @@ class MariaDbLockTimeoutTest {
   }
 
   private static void timeOut(Connection connection, String blocked) {
-    assertThatThrownBy(
-            () ->
-                Database.update(
-                    connection,
-                    "SET STATEMENT innodb_lock_wait_timeout = 1, lock_wait_timeout = 1 FOR "
-                        + blocked))
+    assertThatThrownBy(() ->
+            Database.update(
+                connection,
+                "SET STATEMENT innodb_lock_wait_timeout = 1, lock_wait_timeout = 1 FOR " + blocked))
         .hasMessageContaining("Lock wait timeout");
   }
 
@@ -90,26 +88,23 @@ class MariaDbLockTimeoutTest {
       assertThat(database.number("SELECT count(*) FROM payments")).isEqualTo(rollsBack ? 2 : 6);
 
       // Nothing is lost if the transaction had not begun.
-      transactions.inTransaction(
-          connection -> {
-            Database.update(connection, "SET @attempts = 2");
-            timeOut(connection, "UPDATE accounts SET cents = 3");
-            timeOut(connection, "UPDATE accounts SET cents = 3");
-            Database.update(connection, "INSERT INTO payments VALUES (3)");
-            return 1;
-          });
+      transactions.inTransaction(connection -> {
+        Database.update(connection, "SET @attempts = 2");
+        timeOut(connection, "UPDATE accounts SET cents = 3");
+        timeOut(connection, "UPDATE accounts SET cents = 3");
+        Database.update(connection, "INSERT INTO payments VALUES (3)");
+        return 1;
+      });
       assertThat(database.number("SELECT count(*) FROM payments")).isEqualTo(rollsBack ? 3 : 7);
 
       if (rollsBack) {
         // A start begins the transaction without the body's connection.
-        assertThatThrownBy(
-                () ->
-                    transactions.inTransaction(
-                        connection -> {
-                          transactions.record("order", "o-2", "1", StartOptions.DEFAULT);
-                          timeOut(connection, "UPDATE accounts SET cents = 3");
-                          return 1;
-                        }))
+        assertThatThrownBy(() ->
+                transactions.inTransaction(connection -> {
+                  transactions.record("order", "o-2", "1", StartOptions.DEFAULT);
+                  timeOut(connection, "UPDATE accounts SET cents = 3");
+                  return 1;
+                }))
             .hasMessageContaining("nothing was committed");
       }
     }
@@ -129,16 +124,14 @@ class MariaDbLockTimeoutTest {
       holder.setAutoCommit(false);
       Database.update(holder, "DELETE FROM raftoral_starts");
 
-      assertThatThrownBy(
-              () ->
-                  transactions.inTransaction(
-                      connection -> {
-                        Database.update(connection, "INSERT INTO payments VALUES (1)");
-                        assertThatThrownBy(() -> transactions.start("order", "o-1", "1"))
-                            .hasMessageContaining("Lock wait timeout");
-                        Database.update(connection, "INSERT INTO payments VALUES (2)");
-                        return 1;
-                      }))
+      assertThatThrownBy(() ->
+              transactions.inTransaction(connection -> {
+                Database.update(connection, "INSERT INTO payments VALUES (1)");
+                assertThatThrownBy(() -> transactions.start("order", "o-1", "1"))
+                    .hasMessageContaining("Lock wait timeout");
+                Database.update(connection, "INSERT INTO payments VALUES (2)");
+                return 1;
+              }))
           .hasMessageContaining("nothing was committed");
       assertThat(database.number("SELECT count(*) FROM payments")).isZero();
     }
@@ -205,14 +198,13 @@ class MariaDbLockTimeoutTest {
       driver.setUser(server.user());
       Class<?> type =
           Transactions.of(driver)
-              .inTransaction(
-                  connection -> {
-                    try (Statement query = connection.createStatement()) {
-                      query.execute("SELECT 1");
-                      assertThat(query.getResultSet()).isSameAs(query.getResultSet());
-                      return query.getResultSet().getClass();
-                    }
-                  });
+              .inTransaction(connection -> {
+                try (Statement query = connection.createStatement()) {
+                  query.execute("SELECT 1");
+                  assertThat(query.getResultSet()).isSameAs(query.getResultSet());
+                  return query.getResultSet().getClass();
+                }
+              });
 
       assertThat(type.getName()).startsWith("org.mariadb.");
     }
@@ -242,16 +234,14 @@ class MariaDbLockTimeoutTest {
       for (var call : CALLS.entrySet()) {
         database.execute("DELETE FROM payments");
         Throwable thrown =
-            catchThrowable(
-                () ->
-                    transactions.inTransaction(
-                        connection -> {
-                          Database.update(connection, "INSERT INTO payments VALUES (1)");
-                          assertThatThrownBy(() -> call.getValue().run(connection))
-                              .isInstanceOf(SQLException.class);
-                          Database.update(connection, "INSERT INTO payments VALUES (2)");
-                          return 1;
-                        }));
+            catchThrowable(() ->
+                transactions.inTransaction(connection -> {
+                  Database.update(connection, "INSERT INTO payments VALUES (1)");
+                  assertThatThrownBy(() -> call.getValue().run(connection))
+                      .isInstanceOf(SQLException.class);
+                  Database.update(connection, "INSERT INTO payments VALUES (2)");
+                  return 1;
+                }));
         softly
             .assertThat(String.valueOf(thrown))
             .as(call.getKey())
@@ -263,14 +253,13 @@ class MariaDbLockTimeoutTest {
       }
       softly.assertAll();
 
-      transactions.inTransaction(
-          connection -> {
-            try (Statement batch = connection.createStatement()) {
-              batch.addBatch("CREATE TABLE notes (cents int)");
-              assertThatThrownBy(batch::executeBatch).hasMessageContaining("already exists");
-            }
-            return 1;
-          });
+      transactions.inTransaction(connection -> {
+        try (Statement batch = connection.createStatement()) {
+          batch.addBatch("CREATE TABLE notes (cents int)");
+          assertThatThrownBy(batch::executeBatch).hasMessageContaining("already exists");
+        }
+        return 1;
+      });
 
       // None of these is a rollback, although the body also catches a batch's error.
       for (String first :
@@ -282,26 +271,25 @@ class MariaDbLockTimeoutTest {
               "/* reset */ CREATE OR REPLACE TABLE copies (cents int)",
               "CREATE OR REPLACE TEMPORARY TABLE scratch (cents int)")) {
         database.execute("DELETE FROM payments");
-        transactions.inTransaction(
-            connection -> {
-              Database.update(connection, first);
-              Database.update(connection, "INSERT INTO payments VALUES (1)");
-              // Aria has no savepoints.
-              Savepoint own = first.startsWith("INSERT") ? null : connection.setSavepoint();
-              try (Statement batch = connection.createStatement()) {
-                batch.addBatch("DELETE FROM payments WHERE cents = 2");
-                batch.addBatch("INSERT INTO accounts VALUES (1, 0)");
-                assertThatThrownBy(batch::executeBatch).hasMessageContaining("Duplicate");
-              }
-              if (!rollsBack) {
-                assertThatThrownBy(() -> Database.update(connection, BLOCKED))
-                    .hasMessageContaining("Lock wait timeout");
-              }
-              if (own != null) {
-                connection.rollback(own);
-              }
-              return 1;
-            });
+        transactions.inTransaction(connection -> {
+          Database.update(connection, first);
+          Database.update(connection, "INSERT INTO payments VALUES (1)");
+          // Aria has no savepoints.
+          Savepoint own = first.startsWith("INSERT") ? null : connection.setSavepoint();
+          try (Statement batch = connection.createStatement()) {
+            batch.addBatch("DELETE FROM payments WHERE cents = 2");
+            batch.addBatch("INSERT INTO accounts VALUES (1, 0)");
+            assertThatThrownBy(batch::executeBatch).hasMessageContaining("Duplicate");
+          }
+          if (!rollsBack) {
+            assertThatThrownBy(() -> Database.update(connection, BLOCKED))
+                .hasMessageContaining("Lock wait timeout");
+          }
+          if (own != null) {
+            connection.rollback(own);
+          }
+          return 1;
+        });
         assertThat(database.number("SELECT count(*) FROM payments")).as(first).isOne();
       }
     }
@@ -318,13 +306,12 @@ class MariaDbLockTimeoutTest {
       System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
 
       for (String last : List.of("SELECT 1", "TRUNCATE t", "CALL undo_all()")) {
-        transactions.inTransaction(
-            connection -> {
-              Database.update(connection, "INSERT INTO t VALUES (1)");
-              try (Statement statement = connection.createStatement()) {
-                return statement.execute(last);
-              }
-            });
+        transactions.inTransaction(connection -> {
+          Database.update(connection, "INSERT INTO t VALUES (1)");
+          try (Statement statement = connection.createStatement()) {
+            return statement.execute(last);
+          }
+        });
         assertThat(log.toString(StandardCharsets.UTF_8).contains("before its body returned"))
             .as(last)
             .isEqualTo(last.startsWith("CALL"));

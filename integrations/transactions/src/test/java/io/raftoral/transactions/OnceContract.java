@@ -176,15 +176,14 @@ abstract class OnceContract {
   @Test
   void anExceptionFromTheBodyRollsBackAndIsNotRecorded() throws SoldOut {
     String key = newKey();
-    assertThatThrownBy(
-            () ->
-                transactions.step(
-                    effect(key),
-                    Receipt.class,
-                    connection -> {
-                      pay(connection);
-                      throw new SoldOut("pen");
-                    }))
+    assertThatThrownBy(() ->
+            transactions.step(
+                effect(key),
+                Receipt.class,
+                connection -> {
+                  pay(connection);
+                  throw new SoldOut("pen");
+                }))
         .isInstanceOf(SoldOut.class);
     assertThat(payments()).isZero();
     book(key);
@@ -193,16 +192,15 @@ abstract class OnceContract {
 
   @Test
   void aDatabaseErrorKeepsItsMessage() {
-    assertThatThrownBy(
-            () ->
-                transactions.<Receipt, RuntimeException>step(
-                    effect(newKey()),
-                    Receipt.class,
-                    connection -> {
-                      pay(connection);
-                      Database.update(connection, "INSERT INTO accounts VALUES ('ann', 0)");
-                      return new Receipt("", 0);
-                    }))
+    assertThatThrownBy(() ->
+            transactions.<Receipt, RuntimeException>step(
+                effect(newKey()),
+                Receipt.class,
+                connection -> {
+                  pay(connection);
+                  Database.update(connection, "INSERT INTO accounts VALUES ('ann', 0)");
+                  return new Receipt("", 0);
+                }))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageStartingWith("the transaction of effect book of workflow \"o-1\" has failed: ")
         .hasRootCauseInstanceOf(SQLException.class);
@@ -233,23 +231,21 @@ abstract class OnceContract {
     CountDownLatch firstBodyEntered = new CountDownLatch(1);
     CountDownLatch secondStarted = new CountDownLatch(1);
     Future<Receipt> first =
-        threads.submit(
-            () ->
-                transactions.<Receipt, InterruptedException>step(
-                    effect(key),
-                    Receipt.class,
-                    connection -> {
-                      firstBodyEntered.countDown();
-                      secondStarted.await(60, TimeUnit.SECONDS);
-                      return pay(connection);
-                    }));
+        threads.submit(() ->
+            transactions.<Receipt, InterruptedException>step(
+                effect(key),
+                Receipt.class,
+                connection -> {
+                  firstBodyEntered.countDown();
+                  secondStarted.await(60, TimeUnit.SECONDS);
+                  return pay(connection);
+                }));
     firstBodyEntered.await(60, TimeUnit.SECONDS);
     Future<Receipt> second =
-        threads.submit(
-            () -> {
-              secondStarted.countDown();
-              return book(key);
-            });
+        threads.submit(() -> {
+          secondStarted.countDown();
+          return book(key);
+        });
     assertThat(second.get()).isEqualTo(first.get());
     assertThat(payments()).isEqualTo(1);
   }
@@ -264,16 +260,15 @@ abstract class OnceContract {
     CountDownLatch firstBodyEntered = new CountDownLatch(1);
     CountDownLatch connectionRequests = new CountDownLatch(5);
     Future<Receipt> first =
-        threads.submit(
-            () ->
-                transactions.<Receipt, InterruptedException>step(
-                    effect(key),
-                    Receipt.class,
-                    connection -> {
-                      firstBodyEntered.countDown();
-                      connectionRequests.await(60, TimeUnit.SECONDS);
-                      return pay(connection);
-                    }));
+        threads.submit(() ->
+            transactions.<Receipt, InterruptedException>step(
+                effect(key),
+                Receipt.class,
+                connection -> {
+                  firstBodyEntered.countDown();
+                  connectionRequests.await(60, TimeUnit.SECONDS);
+                  return pay(connection);
+                }));
     firstBodyEntered.await(60, TimeUnit.SECONDS);
     Transactions withShortRetryTimeout =
         Transactions.of(new FaultySource(sourceWithShortTimeouts, connectionRequests::countDown))
@@ -290,18 +285,17 @@ abstract class OnceContract {
     AtomicInteger order = new AtomicInteger();
     for (int i = 0; i < 5; i++) {
       receipts.add(
-          threads.submit(
-              () ->
-                  transactions.<Receipt, RuntimeException>step(
-                      effect(key),
-                      Receipt.class,
-                      connection -> {
-                        Receipt receipt = pay(connection);
-                        if (order.incrementAndGet() == 1) {
-                          throw new IllegalArgumentException("the first one fails");
-                        }
-                        return receipt;
-                      })));
+          threads.submit(() ->
+              transactions.<Receipt, RuntimeException>step(
+                  effect(key),
+                  Receipt.class,
+                  connection -> {
+                    Receipt receipt = pay(connection);
+                    if (order.incrementAndGet() == 1) {
+                      throw new IllegalArgumentException("the first one fails");
+                    }
+                    return receipt;
+                  })));
     }
     int failures = 0;
     Set<Receipt> distinctReceipts = new HashSet<>();
@@ -346,17 +340,16 @@ abstract class OnceContract {
   void aCommitThatCannotBeResolvedIsReportedAsInDoubt() {
     String key = newKey();
     source.atNextCommit(FaultySource.Fault.ANSWER_LOST);
-    assertThatThrownBy(
-            () ->
-                transactions
-                    .withPatience(Duration.ofMillis(50))
-                    .step(
-                        effect(key),
-                        Receipt.class,
-                        connection -> {
-                          source.nextAreDead(Integer.MAX_VALUE);
-                          return pay(connection);
-                        }))
+    assertThatThrownBy(() ->
+            transactions
+                .withPatience(Duration.ofMillis(50))
+                .step(
+                    effect(key),
+                    Receipt.class,
+                    connection -> {
+                      source.nextAreDead(Integer.MAX_VALUE);
+                      return pay(connection);
+                    }))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageContaining("may have committed");
     source.nextAreDead(0);
@@ -366,16 +359,15 @@ abstract class OnceContract {
   @Test
   void anInterruptBeforeTheCommitRollsBack() {
     Future<Receipt> step =
-        threads.submit(
-            () ->
-                transactions.<Receipt, RuntimeException>step(
-                    effect(newKey()),
-                    Receipt.class,
-                    connection -> {
-                      Receipt receipt = pay(connection);
-                      Thread.currentThread().interrupt();
-                      return receipt;
-                    }));
+        threads.submit(() ->
+            transactions.<Receipt, RuntimeException>step(
+                effect(newKey()),
+                Receipt.class,
+                connection -> {
+                  Receipt receipt = pay(connection);
+                  Thread.currentThread().interrupt();
+                  return receipt;
+                }));
     assertThatThrownBy(step::get).hasMessageContaining("interrupted before the commit");
     assertThat(payments()).isZero();
   }
@@ -453,11 +445,10 @@ abstract class OnceContract {
     source.nextAreDead(Integer.MAX_VALUE);
     CountDownLatch runs = new CountDownLatch(1);
     Future<?> step =
-        threads.submit(
-            () -> {
-              runs.countDown();
-              return book(newKey());
-            });
+        threads.submit(() -> {
+          runs.countDown();
+          return book(newKey());
+        });
     runs.await();
     threads.shutdownNow();
     assertThatThrownBy(step::get).hasCauseInstanceOf(TransactionFailedException.class);
@@ -504,23 +495,21 @@ abstract class OnceContract {
     for (int i = 0; i < 4; i++) {
       AtomicInteger runs = new AtomicInteger();
       steps.add(
-          threads.submit(
-              () ->
-                  strict.<Integer, Exception>step(
-                      effect(newKey()),
-                      Integer.class,
-                      connection -> {
-                        long cents =
-                            Database.read(
-                                connection, "SELECT cents FROM accounts WHERE name = 'ann'");
-                        if (runs.incrementAndGet() == 1) {
-                          allHaveRead.await(60, TimeUnit.SECONDS);
-                        }
-                        Database.update(
-                            connection,
-                            "UPDATE accounts SET cents = " + (cents + 1) + " WHERE name = 'ann'");
-                        return runs.get();
-                      })));
+          threads.submit(() ->
+              strict.<Integer, Exception>step(
+                  effect(newKey()),
+                  Integer.class,
+                  connection -> {
+                    long cents =
+                        Database.read(connection, "SELECT cents FROM accounts WHERE name = 'ann'");
+                    if (runs.incrementAndGet() == 1) {
+                      allHaveRead.await(60, TimeUnit.SECONDS);
+                    }
+                    Database.update(
+                        connection,
+                        "UPDATE accounts SET cents = " + (cents + 1) + " WHERE name = 'ann'");
+                    return runs.get();
+                  })));
     }
     int runs = 0;
     for (Future<Integer> each : steps) {
@@ -554,15 +543,14 @@ abstract class OnceContract {
               connection.prepareStatement(" commit ").execute();
               return null;
             })) {
-      assertThatThrownBy(
-              () ->
-                  transactions.step(
-                      effect(newKey()),
-                      Void.class,
-                      connection -> {
-                        pay(connection);
-                        return end.run(connection);
-                      }))
+      assertThatThrownBy(() ->
+              transactions.step(
+                  effect(newKey()),
+                  Void.class,
+                  connection -> {
+                    pay(connection);
+                    return end.run(connection);
+                  }))
           .hasMessageContaining("is refused here: the transaction commits when its body returns");
     }
     assertThat(payments()).isZero();
@@ -575,16 +563,15 @@ abstract class OnceContract {
   @Test
   void writesAfterARawRollbackInTheBodyAreRolledBackToo() {
     String key = newKey();
-    assertThatThrownBy(
-            () ->
-                transactions.<Receipt, RuntimeException>step(
-                    effect(key),
-                    Receipt.class,
-                    connection -> {
-                      pay(connection);
-                      Database.update(connection.unwrap(Connection.class), "ROLLBACK");
-                      return pay(connection);
-                    }))
+    assertThatThrownBy(() ->
+            transactions.<Receipt, RuntimeException>step(
+                effect(key),
+                Receipt.class,
+                connection -> {
+                  pay(connection);
+                  Database.update(connection.unwrap(Connection.class), "ROLLBACK");
+                  return pay(connection);
+                }))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("ended before its body returned");
     assertThat(payments()).isZero();
@@ -595,16 +582,15 @@ abstract class OnceContract {
   @Test
   void aBodyThatFailsAfterARawCommitIsNotRunAgain() {
     String key = newKey();
-    assertThatThrownBy(
-            () ->
-                transactions.<Receipt, RuntimeException>step(
-                    effect(key),
-                    Receipt.class,
-                    connection -> {
-                      pay(connection);
-                      Database.update(connection.unwrap(Connection.class), "COMMIT");
-                      throw new IllegalArgumentException("half done");
-                    }))
+    assertThatThrownBy(() ->
+            transactions.<Receipt, RuntimeException>step(
+                effect(key),
+                Receipt.class,
+                connection -> {
+                  pay(connection);
+                  Database.update(connection.unwrap(Connection.class), "COMMIT");
+                  throw new IllegalArgumentException("half done");
+                }))
         .hasMessage("half done");
     assertThatThrownBy(() -> book(key))
         .isInstanceOf(IllegalStateException.class)
@@ -635,15 +621,14 @@ abstract class OnceContract {
     assertThatThrownBy(() -> withSmallLimit.step(effect(newKey()), Receipt.class, this::pay))
         .isInstanceOf(LimitExceededException.class)
         .hasMessageContaining("nothing was committed");
-    assertThatThrownBy(
-            () ->
-                transactions.<Object, RuntimeException>step(
-                    effect(newKey()),
-                    Thread.class,
-                    connection -> {
-                      pay(connection);
-                      return Thread.currentThread();
-                    }))
+    assertThatThrownBy(() ->
+            transactions.<Object, RuntimeException>step(
+                effect(newKey()),
+                Thread.class,
+                connection -> {
+                  pay(connection);
+                  return Thread.currentThread();
+                }))
         .isInstanceOf(PayloadException.class);
     assertThat(payments()).isZero();
   }
@@ -676,10 +661,9 @@ abstract class OnceContract {
 
   @Test
   void aNestedTransactionIsRejected() {
-    assertThatThrownBy(
-            () ->
-                transactions.inTransaction(
-                    connection -> transactions.step(effect(newKey()), Receipt.class, this::pay)))
+    assertThatThrownBy(() ->
+            transactions.inTransaction(
+                connection -> transactions.step(effect(newKey()), Receipt.class, this::pay)))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("already in a transaction");
     assertThat(payments()).isZero();

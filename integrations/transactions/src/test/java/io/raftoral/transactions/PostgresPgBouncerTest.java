@@ -100,18 +100,17 @@ class PostgresPgBouncerTest {
       for (int i = 0; i < 100; i++) {
         var effect = OnceContract.effect("shop/counter/1/" + i, i % 2 == 0);
         levels.add(
-            threads.submit(
-                () ->
-                    serializable.<Integer, RuntimeException>step(
-                        effect,
-                        Integer.class,
-                        connection -> {
-                          Database.update(
-                              connection,
-                              "UPDATE counter SET n = "
-                                  + (Database.read(connection, "SELECT n FROM counter") + 1));
-                          return connection.getTransactionIsolation();
-                        })));
+            threads.submit(() ->
+                serializable.<Integer, RuntimeException>step(
+                    effect,
+                    Integer.class,
+                    connection -> {
+                      Database.update(
+                          connection,
+                          "UPDATE counter SET n = "
+                              + (Database.read(connection, "SELECT n FROM counter") + 1));
+                      return connection.getTransactionIsolation();
+                    })));
       }
     }
     for (Future<Integer> each : levels) {
@@ -128,11 +127,10 @@ class PostgresPgBouncerTest {
 
   private void assertABodyCanRaiseItsIsolation() throws SQLException {
     int level =
-        transactions.<Integer, RuntimeException>inTransaction(
-            connection -> {
-              connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
-              return connection.getTransactionIsolation();
-            });
+        transactions.<Integer, RuntimeException>inTransaction(connection -> {
+          connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+          return connection.getTransactionIsolation();
+        });
     assertThat(level).isEqualTo(Connection.TRANSACTION_SERIALIZABLE);
     assertNoSessionState();
   }
@@ -153,16 +151,14 @@ class PostgresPgBouncerTest {
         StartDispatcher _ =
             Transactions.of(new FaultySource(pool, polls::incrementAndGet))
                 .dispatch(node.client())) {
-      transactions.inTransaction(
-          connection -> {
-            transactions.start(echo, "bounced", 7);
-            return 0;
-          });
+      transactions.inTransaction(connection -> {
+        transactions.start(echo, "bounced", 7);
+        return 0;
+      });
       await()
           .atMost(Duration.ofSeconds(60))
-          .until(
-              () ->
-                  polls.get() > 5 && database.number("SELECT count(*) FROM raftoral_starts") == 0);
+          .until(() ->
+              polls.get() > 5 && database.number("SELECT count(*) FROM raftoral_starts") == 0);
       assertThat(node.client().handle("bounced", Integer.class).result()).isEqualTo(7);
       assertNoSessionState();
     }
@@ -178,15 +174,14 @@ class PostgresPgBouncerTest {
         String update = "UPDATE stock SET n = -" + attempt;
         var effect = OnceContract.effect("shop/stock/1/" + attempt, false);
         FutureTask<Integer> step =
-            new FutureTask<>(
-                () ->
-                    transactions.step(
-                        effect,
-                        Integer.class,
-                        connection -> {
-                          Database.update(connection, update);
-                          return 1;
-                        }));
+            new FutureTask<>(() ->
+                transactions.step(
+                    effect,
+                    Integer.class,
+                    connection -> {
+                      Database.update(connection, update);
+                      return 1;
+                    }));
         Thread thread = Thread.startVirtualThread(step);
         await().atMost(Duration.ofMinutes(1)).until(() -> waitingSessions(update) == 1);
         thread.interrupt();
@@ -212,13 +207,11 @@ class PostgresPgBouncerTest {
           }
         };
     assertThat(transactions.inTransaction(readOnly)).isEqualTo("on");
-    assertThatThrownBy(
-            () ->
-                transactions.inTransaction(
-                    _ -> {
-                      Thread.currentThread().interrupt();
-                      throw new InterruptedException();
-                    }))
+    assertThatThrownBy(() ->
+            transactions.inTransaction(_ -> {
+              Thread.currentThread().interrupt();
+              throw new InterruptedException();
+            }))
         .isInstanceOf(InterruptedException.class);
     assertThat(Thread.interrupted()).isTrue();
 

@@ -195,21 +195,20 @@ class PostgresSlowCommitTest {
     CompletableFuture<String> outcome = new CompletableFuture<>();
     // Interrupting a virtual thread closes its socket, while the server continues to commit.
     Thread thread =
-        Thread.startVirtualThread(
-            () -> {
-              try {
-                outcome.complete(
-                    transactions.<String, RuntimeException>step(
-                        OnceContract.effect("shop/broken/1/1", true),
-                        String.class,
-                        connection -> {
-                          Database.update(connection, "INSERT INTO bookings VALUES ('broken')");
-                          return "booked";
-                        }));
-              } catch (RuntimeException failed) {
-                outcome.completeExceptionally(failed);
-              }
-            });
+        Thread.startVirtualThread(() -> {
+          try {
+            outcome.complete(
+                transactions.<String, RuntimeException>step(
+                    OnceContract.effect("shop/broken/1/1", true),
+                    String.class,
+                    connection -> {
+                      Database.update(connection, "INSERT INTO bookings VALUES ('broken')");
+                      return "booked";
+                    }));
+          } catch (RuntimeException failed) {
+            outcome.completeExceptionally(failed);
+          }
+        });
     awaitCommit();
     thread.interrupt();
     thread.join();

@@ -75,18 +75,16 @@ class RenamedStepResultTest {
   void theRunIsBlockedUntilABuildCanReadTheResult() {
     transactions.createTables();
     try (RaftoralNode node =
-        deploy(
-            () -> {
-              transactions.once(Booking.class, _ -> new Booking("first"));
-              throw new IllegalStateException("failed after the commit");
-            })) {
+        deploy(() -> {
+          transactions.once(Booking.class, _ -> new Booking("first"));
+          throw new IllegalStateException("failed after the commit");
+        })) {
       node.client().start("booking", "b", "\"\"");
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  node.client().describe("b").activities().stream()
-                      .anyMatch(activity -> activity.kind().equals("retry")));
+          .until(() ->
+              node.client().describe("b").activities().stream()
+                  .anyMatch(activity -> activity.kind().equals("retry")));
     }
 
     try (RaftoralNode node =

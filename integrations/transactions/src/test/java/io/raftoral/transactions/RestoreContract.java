@@ -154,9 +154,8 @@ abstract class RestoreContract {
     usesBusinessKeys = true;
     report.lostSteps().values().stream()
         .flatMap(List::stream)
-        .forEach(
-            key ->
-                database.execute("DELETE FROM raftoral_steps WHERE operation_key = '" + key + "'"));
+        .forEach(key ->
+            database.execute("DELETE FROM raftoral_steps WHERE operation_key = '" + key + "'"));
     List.of(7, 100, -5, 0).forEach(cents -> signal("parent", cents));
     client.recovery().resume(report.workflowIds());
     assertThat(client.handle("parent", Integer.class).result()).isEqualTo(102);
@@ -472,11 +471,10 @@ abstract class RestoreContract {
   }
 
   private void enqueue(WorkflowType<Integer, Integer> type, String id, StartOptions options) {
-    transactions.inTransaction(
-        connection -> {
-          transactions.with(options).start(type, id, 0);
-          return id;
-        });
+    transactions.inTransaction(connection -> {
+      transactions.with(options).start(type, id, 0);
+      return id;
+    });
   }
 
   private void dispatch(WorkflowType<Integer, Integer> type, String id, StartOptions options) {

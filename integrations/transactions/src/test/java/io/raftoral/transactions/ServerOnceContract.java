@@ -97,24 +97,21 @@ abstract class ServerOnceContract extends OnceContract {
   void aConnectionThatIsCutInAStepIsReplaced() {
     Database administrator = new Database(pool);
     assertThat(
-            runsUntilCommitted(
-                connection -> {
-                  administrator.execute(
-                      terminateSql(Database.read(connection, connectionIdQuery())));
-                  return null;
-                }))
+            runsUntilCommitted(connection -> {
+              administrator.execute(terminateSql(Database.read(connection, connectionIdQuery())));
+              return null;
+            }))
         .isEqualTo(2);
   }
 
   @Test
   void aServerThatDiesInAStepIsWaitedFor() {
     assertThat(
-            runsUntilCommitted(
-                connection -> {
-                  server.kill();
-                  server.launch();
-                  return null;
-                }))
+            runsUntilCommitted(connection -> {
+              server.kill();
+              server.launch();
+              return null;
+            }))
         .isEqualTo(2);
   }
 
@@ -143,14 +140,13 @@ abstract class ServerOnceContract extends OnceContract {
           return 1;
         };
     FutureTask<Integer> attempt =
-        new FutureTask<>(
-            () ->
-                kind.equals("inTransaction")
-                    ? transactions.inTransaction(withdraw)
-                    : transactions.step(
-                        effect("shop/locked/1/" + kind, kind.equals("retry")),
-                        Integer.class,
-                        withdraw));
+        new FutureTask<>(() ->
+            kind.equals("inTransaction")
+                ? transactions.inTransaction(withdraw)
+                : transactions.step(
+                    effect("shop/locked/1/" + kind, kind.equals("retry")),
+                    Integer.class,
+                    withdraw));
     try (Connection lockHolder = pool.getConnection()) {
       lockHolder.setAutoCommit(false);
       withdraw.run(lockHolder);

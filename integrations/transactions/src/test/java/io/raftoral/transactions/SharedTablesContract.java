@@ -116,11 +116,10 @@ abstract class SharedTablesContract {
   }
 
   private void start(Transactions transactions, String id) {
-    transactions.inTransaction(
-        connection -> {
-          transactions.start(echo, id, 1);
-          return id;
-        });
+    transactions.inTransaction(connection -> {
+      transactions.start(echo, id, 1);
+      return id;
+    });
   }
 
   private void startAsOldRelease(String id) throws SQLException {
@@ -230,10 +229,9 @@ abstract class SharedTablesContract {
     migrate("-2");
     assertThatThrownBy(() -> transactions.dispatch(shop))
         .hasMessageContaining("run migration 4 as");
-    assertThatThrownBy(
-            () ->
-                transactions.<Integer, RuntimeException>step(
-                    OnceContract.effect("shop-1f/early/1/1", true), Integer.class, _ -> 0))
+    assertThatThrownBy(() ->
+            transactions.<Integer, RuntimeException>step(
+                OnceContract.effect("shop-1f/early/1/1", true), Integer.class, _ -> 0))
         .hasMessageContaining("run the migrations 1, 2 and 4");
     migrate("-4");
     try (StartDispatcher _ = transactions.dispatch(shop)) {

@@ -98,11 +98,10 @@ final class ShopStorm implements AutoCloseable {
       storm.open();
       for (int i = 0; i < CUSTOMERS; i++) {
         int first = i;
-        customers.execute(
-            () ->
-                IntStream.range(0, orders)
-                    .filter(number -> number % CUSTOMERS == first)
-                    .forEach(storm::order));
+        customers.execute(() ->
+            IntStream.range(0, orders)
+                .filter(number -> number % CUSTOMERS == first)
+                .forEach(storm::order));
       }
       progressLog.report(storm.injectFaults(progressLog).toString());
       return storm.readTotals();

@@ -201,19 +201,16 @@ abstract class StartsContract {
   @Test
   void aWorkflowStartsIfAndOnlyIfItsTransactionCommits() {
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
-      assertThatThrownBy(
-              () ->
-                  transactions.inTransaction(
-                      connection -> {
-                        insertOrderAndStartCheckout(connection, "iff-no");
-                        throw new IllegalArgumentException("no such customer");
-                      }))
+      assertThatThrownBy(() ->
+              transactions.inTransaction(connection -> {
+                insertOrderAndStartCheckout(connection, "iff-no");
+                throw new IllegalArgumentException("no such customer");
+              }))
           .hasMessage("no such customer");
-      transactions.<@Nullable Void, RuntimeException>inTransaction(
-          connection -> {
-            insertOrderAndStartCheckout(connection, "iff-yes");
-            return null;
-          });
+      transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+        insertOrderAndStartCheckout(connection, "iff-yes");
+        return null;
+      });
       awaitAllSent();
       assertThat(dispatcher.counts().failed()).isZero();
     }
@@ -224,11 +221,10 @@ abstract class StartsContract {
 
   @Test
   void aStartCommittedJustBeforeACrashIsDispatchedByAnotherNode() {
-    transactions.<@Nullable Void, RuntimeException>inTransaction(
-        connection -> {
-          insertOrderAndStartCheckout(connection, "died");
-          return null;
-        });
+    transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      insertOrderAndStartCheckout(connection, "died");
+      return null;
+    });
     assertThat(ids("died")).isEmpty();
     try (StartDispatcher another = Transactions.of(source()).dispatch(client)) {
       awaitAllSent();
@@ -243,13 +239,11 @@ abstract class StartsContract {
         IntStream.range(0, 350).mapToObj(number -> "many-" + number).collect(Collectors.toSet());
     try (StartDispatcher one = transactions.dispatch(client);
         StartDispatcher two = Transactions.of(source()).dispatch(client)) {
-      expectedIds.forEach(
-          id ->
-              transactions.<@Nullable Void, RuntimeException>inTransaction(
-                  connection -> {
-                    insertOrderAndStartCheckout(connection, id);
-                    return null;
-                  }));
+      expectedIds.forEach(id ->
+          transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+            insertOrderAndStartCheckout(connection, id);
+            return null;
+          }));
       awaitAllSent();
       assertThat(one.counts().failed() + two.counts().failed()).isZero();
     }
@@ -262,23 +256,21 @@ abstract class StartsContract {
   void aPermanentlyRejectedStartStaysVisibleUntilItIsRetried() {
     client.start(DOUBLE, "taken", 3).result();
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
-      transactions.<@Nullable Void, RuntimeException>inTransaction(
-          connection -> {
-            transactions.start(DOUBLE, "taken", 4);
-            transactions.start(DOUBLE, "free", 4);
-            return null;
-          });
+      transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+        transactions.start(DOUBLE, "taken", 4);
+        transactions.start(DOUBLE, "free", 4);
+        return null;
+      });
       MeterRegistry registry = new SimpleMeterRegistry();
       new StartMetrics(dispatcher).bindTo(registry);
       await().until(() -> registry.get("raftoral.transactions.starts.failed").gauge().value() == 1);
       assertThat(dispatcher.counts()).isEqualTo(new StartCounts(0, 1, Duration.ZERO));
       assertThat(transactions.failedStarts())
           .singleElement()
-          .satisfies(
-              failed -> {
-                assertThat(failed.workflowId()).isEqualTo("taken");
-                assertThat(failed.problem()).contains("taken");
-              });
+          .satisfies(failed -> {
+            assertThat(failed.workflowId()).isEqualTo("taken");
+            assertThat(failed.problem()).contains("taken");
+          });
       assertThat(transactions.retryFailedStarts("free")).isZero();
       database.execute("UPDATE raftoral_starts SET input = '3'");
       assertThat(transactions.retryFailedStarts("taken")).isEqualTo(1);
@@ -290,11 +282,10 @@ abstract class StartsContract {
   @Test
   void aStartWaitsForItsTypeToBeRegistered() {
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
-      transactions.<@Nullable Void, RuntimeException>inTransaction(
-          connection -> {
-            transactions.start("of-tomorrow", "early", "{}");
-            return null;
-          });
+      transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+        transactions.start("of-tomorrow", "early", "{}");
+        return null;
+      });
       await().until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
       assertThat(transactions.failedStarts()).isEmpty();
       assertThat(dispatcher.counts().failed()).isZero();
@@ -320,11 +311,10 @@ abstract class StartsContract {
             RaftoralClient.connect(
                 ClientOptions.of(List.of(node.address())).withInterceptor(roles));
         StartDispatcher _ = transactions.dispatch(limited)) {
-      transactions.<@Nullable Void, RuntimeException>inTransaction(
-          connection -> {
-            transactions.start(DOUBLE, "denied", 4);
-            return null;
-          });
+      transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+        transactions.start(DOUBLE, "denied", 4);
+        return null;
+      });
       await().until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
       assertThat(transactions.failedStarts()).isEmpty();
       granted.set(true);
@@ -336,13 +326,10 @@ abstract class StartsContract {
   @Test
   void aStartWaitsForItsQueueToBeCreated() {
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
-      transactions.<@Nullable Void, RuntimeException>inTransaction(
-          connection -> {
-            transactions
-                .with(StartOptions.DEFAULT.withQueue("of-tomorrow"))
-                .start(DOUBLE, "queued", 4);
-            return null;
-          });
+      transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+        transactions.with(StartOptions.DEFAULT.withQueue("of-tomorrow")).start(DOUBLE, "queued", 4);
+        return null;
+      });
       await().until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
       assertThat(transactions.failedStarts()).isEmpty();
       client.queues().declare("of-tomorrow", QueueLimits.atMost(1));
@@ -359,47 +346,41 @@ abstract class StartsContract {
     StartOptions deduplicatedStart =
         StartOptions.DEFAULT.withQueue(QueueEntry.in("carts").withDeduplicationKey("cart-7"));
     client.with(deduplicatedStart).start(DOUBLE, "cart-first", 1);
-    transactions.<@Nullable Void, RuntimeException>inTransaction(
-        connection -> {
-          transactions.with(deduplicatedStart).start(DOUBLE, "cart-second", 1);
-          transactions.with(StartOptions.DEFAULT.withQueue("never")).start(DOUBLE, "cart-lost", 1);
-          return null;
-        });
+    transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      transactions.with(deduplicatedStart).start(DOUBLE, "cart-second", 1);
+      transactions.with(StartOptions.DEFAULT.withQueue("never")).start(DOUBLE, "cart-lost", 1);
+      return null;
+    });
     database.execute("UPDATE raftoral_starts SET created_ms = 0 WHERE workflow_id = 'cart-lost'");
     try (StartDispatcher _ = transactions.dispatch(client)) {
       await().until(() -> transactions.failedStarts().size() == 2);
     }
     assertThat(transactions.failedStarts())
-        .anyMatch(
-            failed ->
-                failed.workflowId().equals("cart-second")
-                    && failed.problem().contains("deduplication key"))
-        .anyMatch(
-            failed ->
-                failed.workflowId().equals("cart-lost") && failed.problem().contains("no queue"));
+        .anyMatch(failed ->
+            failed.workflowId().equals("cart-second")
+                && failed.problem().contains("deduplication key"))
+        .anyMatch(failed ->
+            failed.workflowId().equals("cart-lost") && failed.problem().contains("no queue"));
   }
 
   @Test
   void aStartThatThisReleaseCannotReadDoesNotHoldUpTheOthers() {
     StartOptions limited = StartOptions.DEFAULT.withTimeout(Duration.ofMinutes(1));
-    transactions.<@Nullable Void, RuntimeException>inTransaction(
-        connection -> {
-          transactions.with(limited).start(DOUBLE, "of-later", 1);
-          return null;
-        });
+    transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      transactions.with(limited).start(DOUBLE, "of-later", 1);
+      return null;
+    });
     database.execute("UPDATE raftoral_starts SET options = '{\"idReuse\":\"LATER\"}'");
-    transactions.<@Nullable Void, RuntimeException>inTransaction(
-        connection -> {
-          transactions.start(DOUBLE, "of-now", 2);
-          return null;
-        });
+    transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      transactions.start(DOUBLE, "of-now", 2);
+      return null;
+    });
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       await().until(() -> ids("of-").equals(Set.of("of-now")));
       await()
-          .until(
-              () ->
-                  database.number("SELECT count(*) FROM raftoral_starts WHERE problem IS NOT NULL")
-                      == 1);
+          .until(() ->
+              database.number("SELECT count(*) FROM raftoral_starts WHERE problem IS NOT NULL")
+                  == 1);
       assertThat(dispatcher.counts().failed()).isZero();
     }
   }
@@ -414,14 +395,13 @@ abstract class StartsContract {
             .withSignal("word", "second")
             .withTimeout(Duration.ofHours(1));
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
-      transactions.<@Nullable Void, RuntimeException>inTransaction(
-          connection -> {
-            transactions.with(reuseOptions).start(AWAITS_SIGNAL, "patient", "a ");
-            transactions
-                .with(StartOptions.DEFAULT.withHeader("tenant", "blue"))
-                .start(Checkout::run, "blue", new Order("b", 1));
-            return null;
-          });
+      transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+        transactions.with(reuseOptions).start(AWAITS_SIGNAL, "patient", "a ");
+        transactions
+            .with(StartOptions.DEFAULT.withHeader("tenant", "blue"))
+            .start(Checkout::run, "blue", new Order("b", 1));
+        return null;
+      });
       awaitAllSent();
       assertThat(dispatcher.counts().failed()).isZero();
     }
@@ -433,14 +413,13 @@ abstract class StartsContract {
   void aSignalAboveTheLimitIsLeftToTheCluster() {
     String word = "x".repeat(200);
     Transactions limited = transactions.withMaxPayloadBytes(100);
-    limited.<@Nullable Void, RuntimeException>inTransaction(
-        connection -> {
-          limited
-              .joining(connection)
-              .with(StartOptions.DEFAULT.withSignal("word", word))
-              .start(AWAITS_SIGNAL, "large", "a");
-          return null;
-        });
+    limited.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      limited
+          .joining(connection)
+          .with(StartOptions.DEFAULT.withSignal("word", word))
+          .start(AWAITS_SIGNAL, "large", "a");
+      return null;
+    });
     try (StartDispatcher _ = transactions.dispatch(client)) {
       awaitAllSent();
     }
@@ -500,13 +479,11 @@ abstract class StartsContract {
         .hasMessageContaining(" is not in a ");
     assertThatThrownBy(() -> transactions.start(DOUBLE, "", 1))
         .isInstanceOf(ConfigurationException.class);
-    assertThatThrownBy(
-            () ->
-                transactions.inTransaction(
-                    connection -> {
-                      transactions.start(AWAITS_SIGNAL, "long", "x".repeat(1 << 20));
-                      return 1;
-                    }))
+    assertThatThrownBy(() ->
+            transactions.inTransaction(connection -> {
+              transactions.start(AWAITS_SIGNAL, "long", "x".repeat(1 << 20));
+              return 1;
+            }))
         .isInstanceOf(LimitExceededException.class);
   }
 
@@ -545,11 +522,10 @@ abstract class StartsContract {
   }
 
   private void enqueue(String id, List<StartOptions> starts) {
-    transactions.inTransaction(
-        _ -> {
-          starts.forEach(each -> transactions.with(each).start(COLLECT, id, ""));
-          return true;
-        });
+    transactions.inTransaction(_ -> {
+      starts.forEach(each -> transactions.with(each).start(COLLECT, id, ""));
+      return true;
+    });
   }
 
   private String dispatchAndCollect(String id) {
@@ -699,11 +675,10 @@ abstract class StartsContract {
 
   @Test
   void theDispatcherSurvivesATemporaryLackOfMemory() {
-    transactions.<@Nullable Void, RuntimeException>inTransaction(
-        connection -> {
-          insertOrderAndStartCheckout(connection, "memory");
-          return null;
-        });
+    transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      insertOrderAndStartCheckout(connection, "memory");
+      return null;
+    });
     // The first error hits a batch, and the second the count that follows it.
     AtomicInteger errors = new AtomicInteger(2);
     Thread caller = Thread.currentThread();

@@ -181,26 +181,23 @@ class StepCodecOutageTest {
   @Test
   void theTimeoutOfTheSideEffectEndsTheWait() {
     encodeFailures.set(Integer.MAX_VALUE);
-    assertThatThrownBy(
-            () ->
-                run(
-                    1,
-                    Duration.ofMillis(200),
-                    effect -> transactions.once(String.class, connection -> book(connection, 0))))
+    assertThatThrownBy(() ->
+            run(
+                1,
+                Duration.ofMillis(200),
+                effect -> transactions.once(String.class, connection -> book(connection, 0))))
         .isInstanceOf(WorkflowFailedException.class);
     assertThat(transactionBodyCalls).hasValue(0);
   }
 
   @Test
   void aValueThatAWorkingCodecRejectsFailsTheAttempt() {
-    assertThatThrownBy(
-            () ->
-                run(
-                    1,
-                    Duration.ofMinutes(1),
-                    effect ->
-                        transactions.once(
-                            String.class, connection -> book(connection, 0) + "poison")))
+    assertThatThrownBy(() ->
+            run(
+                1,
+                Duration.ofMinutes(1),
+                effect ->
+                    transactions.once(String.class, connection -> book(connection, 0) + "poison")))
         .hasMessageContaining("cannot be encrypted");
     assertThat(database.number("SELECT count(*) FROM bookings")).isZero();
   }

@@ -20,11 +20,10 @@ class WorkersTest {
     Semaphore taskStarted = new Semaphore(0);
     Semaphore finishFirstTask = new Semaphore(0);
     try (Workers workers = Workers.occasional(2, Thread.ofPlatform().daemon().factory())) {
-      workers.execute(
-          () -> {
-            taskStarted.release();
-            finishFirstTask.acquireUninterruptibly();
-          });
+      workers.execute(() -> {
+        taskStarted.release();
+        finishFirstTask.acquireUninterruptibly();
+      });
       taskStarted.acquireUninterruptibly();
       workers.execute(() -> completedTasks.add(1));
       workers.execute(taskStarted::release);

@@ -148,10 +148,8 @@ public interface Group {
     Map<Long, Long> backlogs = new TreeMap<>();
     status
         .peers()
-        .forEach(
-            peer ->
-                backlogs.put(
-                    peer.node(), status.lastIndex() - peer.match() + applyLag(peer.node())));
+        .forEach(peer ->
+            backlogs.put(peer.node(), status.lastIndex() - peer.match() + applyLag(peer.node())));
     return status.successors().stream()
         .sorted(
             Comparator.comparing(

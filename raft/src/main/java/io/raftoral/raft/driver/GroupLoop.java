@@ -348,10 +348,9 @@ final class GroupLoop {
     return status.role() == RoleName.LEADER
         && status.peers().stream()
             .filter(peer -> peer.node() != driver.node && !peer.learner())
-            .anyMatch(
-                peer ->
-                    status.commit() < termStartIndex
-                        || peer.replication() == Status.Replication.REPLICATE);
+            .anyMatch(peer ->
+                status.commit() < termStartIndex
+                    || peer.replication() == Status.Replication.REPLICATE);
   }
 
   /**

@@ -86,15 +86,14 @@ final class LogHolds {
   /** Abandons the holds at or before {@code index}. */
   void abandonForDiskSpace(long index) {
     new TreeMap<>(holds)
-        .forEach(
-            (node, hold) -> {
-              if (hold.index <= index) {
-                abandon(
-                    node,
-                    "the leader lacks the disk space for the log that was written meanwhile;"
-                        + " add disk space, raise the snapshot transfer rate or reduce the load");
-              }
-            });
+        .forEach((node, hold) -> {
+          if (hold.index <= index) {
+            abandon(
+                node,
+                "the leader lacks the disk space for the log that was written meanwhile;"
+                    + " add disk space, raise the snapshot transfer rate or reduce the load");
+          }
+        });
   }
 
   private void abandon(long node, String reason) {

@@ -55,17 +55,16 @@ final class ReadBatches {
    * Completes the confirmed batch and all earlier ones, whose reads also began before the request.
    */
   void confirmed(ReadState state) {
-    asked.removeIf(
-        batch -> {
-          if (batch.context > state.context()) {
-            return false;
-          }
-          quota.release(batch.listeners.size(), 0);
-          for (ReadListener listener : batch.listeners) {
-            driver.callListener(() -> listener.confirmed(state.index()));
-          }
-          return true;
-        });
+    asked.removeIf(batch -> {
+      if (batch.context > state.context()) {
+        return false;
+      }
+      quota.release(batch.listeners.size(), 0);
+      for (ReadListener listener : batch.listeners) {
+        driver.callListener(() -> listener.confirmed(state.index()));
+      }
+      return true;
+    });
   }
 
   /** Fails the batches that have timed out, and retries those that are due. */

@@ -36,11 +36,10 @@ class CommandPackTest {
     byte[] data = pack(List.of("one".getBytes(UTF_8), new byte[0], "three".getBytes(UTF_8)));
     Committed.Commands entry = new Committed.Commands(1, 1, CommandPack.unpack(data));
     List<String> read = new ArrayList<>();
-    entry.read(
-        (bytes, at, length) -> {
-          assertThat(bytes).isSameAs(data);
-          read.add(new String(bytes, at, length, UTF_8));
-        });
+    entry.read((bytes, at, length) -> {
+      assertThat(bytes).isSameAs(data);
+      read.add(new String(bytes, at, length, UTF_8));
+    });
     assertThat(read).containsExactly("one", "", "three");
     assertThat(entry.sizeBytes()).isEqualTo(8);
   }

@@ -306,9 +306,8 @@ class DriverReplicationTest {
     cluster.ticks(1);
     assertThat(leader.status().commit()).isLessThan(outcome.index);
     assertThat(cluster.sent)
-        .noneMatch(
-            message ->
-                message instanceof Message.AppendAccepted ack && ack.matchIndex() >= outcome.index);
+        .noneMatch(message ->
+            message instanceof Message.AppendAccepted ack && ack.matchIndex() >= outcome.index);
     cluster.follower().disk.stalled = false;
     cluster.settle();
     assertThat(leader.status().commit()).isEqualTo(outcome.index);
@@ -362,9 +361,8 @@ class DriverReplicationTest {
     long term = successor.status().term();
     for (Node node : cluster.all()) {
       List<String> events = new ArrayList<>(node.machine().events);
-      events.removeIf(
-          event ->
-              !event.equals("before") && !event.equals("after") && !event.endsWith(" in " + term));
+      events.removeIf(event ->
+          !event.equals("before") && !event.equals("after") && !event.endsWith(" in " + term));
       assertThat(events.getFirst()).isEqualTo("before");
       assertThat(events.getLast()).isEqualTo("after");
       assertThat(events).contains(node == successor ? "leads in " + term : "follows 2 in " + term);

@@ -23,11 +23,10 @@ class DriverThreadCloseTest {
     Thread closer =
         Thread.ofPlatform()
             .name("raftoral-n1-listener")
-            .start(
-                () -> {
-                  host.close();
-                  events.add("closed");
-                });
+            .start(() -> {
+              host.close();
+              events.add("closed");
+            });
     while (closer.isAlive() && closer.getState() != Thread.State.TIMED_WAITING) {
       Thread.onSpinWait();
     }

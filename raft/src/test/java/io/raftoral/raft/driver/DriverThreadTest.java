@@ -116,13 +116,12 @@ class DriverThreadTest {
 
   @Test
   void reportsTheDeathOfAWorkerThread() throws Exception {
-    assertReportsOutOfMemory(
-        node ->
-            node.host.runApply(
-                1,
-                () -> {
-                  throw new OutOfMemoryError("injected");
-                }));
+    assertReportsOutOfMemory(node ->
+        node.host.runApply(
+            1,
+            () -> {
+              throw new OutOfMemoryError("injected");
+            }));
   }
 
   @Test
@@ -134,12 +133,10 @@ class DriverThreadTest {
             throw new OutOfMemoryError("injected");
           }
         };
-    assertReportsOutOfMemory(
-        node ->
-            node.group.status(
-                status -> {
-                  throw error;
-                }));
+    assertReportsOutOfMemory(node ->
+        node.group.status(status -> {
+          throw error;
+        }));
   }
 
   private void assertReportsOutOfMemory(Consumer<ThreadedNode> fault) throws Exception {
@@ -162,14 +159,13 @@ class DriverThreadTest {
     Set<Thread> appendedOn = ConcurrentHashMap.newKeySet();
     LentThread lent = LentThread.current();
     // Retry, because the dedicated thread may be running the loop for a tick.
-    await(
-        () -> {
-          lent.lend();
-          soleVoter.group.propose(
-              new byte[1], appendedListener(() -> appendedOn.add(Thread.currentThread())));
-          lent.giveBack();
-          return appendedOn.contains(Thread.currentThread());
-        });
+    await(() -> {
+      lent.lend();
+      soleVoter.group.propose(
+          new byte[1], appendedListener(() -> appendedOn.add(Thread.currentThread())));
+      lent.giveBack();
+      return appendedOn.contains(Thread.currentThread());
+    });
   }
 
   @Test
@@ -182,16 +178,15 @@ class DriverThreadTest {
       boolean lends = client % 2 == 0;
       clients.add(
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    for (int i = 0; i < commandsPerClient; i++) {
-                      if (lends) {
-                        LentThread.current().lend();
-                      }
-                      leader.group.propose(("" + i).getBytes(UTF_8), ProposalListener.IGNORE);
-                      LentThread.current().giveBack();
-                    }
-                  }));
+              .start(() -> {
+                for (int i = 0; i < commandsPerClient; i++) {
+                  if (lends) {
+                    LentThread.current().lend();
+                  }
+                  leader.group.propose(("" + i).getBytes(UTF_8), ProposalListener.IGNORE);
+                  LentThread.current().giveBack();
+                }
+              }));
     }
     for (Thread client : clients) {
       client.join();
@@ -223,15 +218,14 @@ class DriverThreadTest {
 
   private ThreadedNode awaitLeader() throws InterruptedException {
     ThreadedNode[] leader = new ThreadedNode[1];
-    await(
-        () -> {
-          for (ThreadedNode node : nodes.values()) {
-            if (node.machine.leads) {
-              leader[0] = node;
-            }
-          }
-          return leader[0] != null;
-        });
+    await(() -> {
+      for (ThreadedNode node : nodes.values()) {
+        if (node.machine.leads) {
+          leader[0] = node;
+        }
+      }
+      return leader[0] != null;
+    });
     return leader[0];
   }
 

@@ -90,12 +90,11 @@ class InboxTest {
       long thread = t;
       posters.add(
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    for (int i = 0; i < inputsPerThread; i++) {
-                      inbox.post(new NumberedInput(thread * inputsPerThread + i));
-                    }
-                  }));
+              .start(() -> {
+                for (int i = 0; i < inputsPerThread; i++) {
+                  inbox.post(new NumberedInput(thread * inputsPerThread + i));
+                }
+              }));
     }
     Map<Long, Long> lastOfThread = new HashMap<>();
     int taken = 0;

@@ -127,9 +127,8 @@ final class GoldenCluster {
     for (long id = 1; id <= Long.parseLong(args.getFirst()); id++) {
       voters.add(id);
     }
-    voters.forEach(
-        id ->
-            nodesById.put(id, new GoldenNode(id, template, ConfState.ofVoters(voters), recording)));
+    voters.forEach(id ->
+        nodesById.put(id, new GoldenNode(id, template, ConfState.ofVoters(voters), recording)));
   }
 
   private static RaftConfig configure(RaftConfig config, String option) {

@@ -84,14 +84,13 @@ final class GoldenFormat {
           case JOINT_EXPLICIT -> " explicit";
         };
     return change.changes().stream()
-            .map(
-                c ->
-                    switch (c.kind()) {
-                          case ADD_VOTER -> "+";
-                          case ADD_LEARNER -> "~";
-                          case REMOVE -> "-";
-                        }
-                        + c.nodeId())
+            .map(c ->
+                switch (c.kind()) {
+                      case ADD_VOTER -> "+";
+                      case ADD_LEARNER -> "~";
+                      case REMOVE -> "-";
+                    }
+                    + c.nodeId())
             .collect(Collectors.joining(" ", "(", ")"))
         + how;
   }

@@ -128,10 +128,9 @@ class ConfChangerProperties {
 
   @Test
   void impossibleChangesAreRefused() {
-    assertThatThrownBy(
-            () ->
-                ConfChanger.simple(
-                    ConfState.ofVoters(List.of(1L)), List.of(new Change(Kind.REMOVE, 1))))
+    assertThatThrownBy(() ->
+            ConfChanger.simple(
+                ConfState.ofVoters(List.of(1L)), List.of(new Change(Kind.REMOVE, 1))))
         .isInstanceOf(InvalidChangeException.class)
         .hasMessageContaining("no voter");
     assertThatThrownBy(() -> ConfChanger.leaveJoint(THREE_VOTERS))

@@ -44,11 +44,10 @@ public final class Recording {
   private String module() {
     String logs =
         firstLogs.entrySet().stream()
-            .map(
-                log ->
-                    log.getKey()
-                        + " :> "
-                        + sequence(log.getValue().stream().map(String::valueOf).toList(), ", "))
+            .map(log ->
+                log.getKey()
+                    + " :> "
+                    + sequence(log.getValue().stream().map(String::valueOf).toList(), ", "))
             .collect(Collectors.joining(" @@ "));
     return "---- MODULE Recorded ----\nEXTENDS Naturals, TLC\n\nFirstLogs == "
         + logs

@@ -90,10 +90,8 @@ final class BootstrapCluster {
   /** Bootstraps a cluster, and returns its members in random order. */
   List<BootstrapHost> create(int size, BootstrapPolicy policy) {
     IntStream.rangeClosed(1, size).forEach(id -> peers.put("n" + id, newAddress()));
-    peers.forEach(
-        (name, address) ->
-            hosts.add(
-                new BootstrapHost(this, hosts.size() + 1, address, initialMember(name), policy)));
+    peers.forEach((name, address) ->
+        hosts.add(new BootstrapHost(this, hosts.size() + 1, address, initialMember(name), policy)));
     List<BootstrapHost> initial = new ArrayList<>(hosts);
     Collections.shuffle(initial, random);
     keepWriting();
@@ -170,9 +168,8 @@ final class BootstrapCluster {
 
   private void keepWriting() {
     leaders()
-        .forEach(
-            leader ->
-                leader.group.propose(ValueLog.command(++lastValue), Group.ProposalListener.IGNORE));
+        .forEach(leader ->
+            leader.group.propose(ValueLog.command(++lastValue), Group.ProposalListener.IGNORE));
     world.after(WRITE_INTERVAL_NANOS, World.NOBODY, EventKind.CLIENT, this::keepWriting);
   }
 
@@ -208,11 +205,10 @@ final class BootstrapCluster {
             hosts.stream()
                 .filter(host -> !host.outsider && host.process != null)
                 .map(BootstrapHost::running)
-                .allMatch(
-                    process ->
-                        process.state.values.size() >= target
-                            && process.members.roster().revision()
-                                == process.state.roster().revision()));
+                .allMatch(process ->
+                    process.state.values.size() >= target
+                        && process.members.roster().revision()
+                            == process.state.roster().revision()));
   }
 
   void elected(BootstrapHost host, boolean bootstraps, int votes) {

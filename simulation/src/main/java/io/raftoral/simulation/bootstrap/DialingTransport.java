@@ -46,14 +46,13 @@ final class DialingTransport implements Transport {
   void updatePeers(SortedMap<Long, PeerAddress> changed) {
     peers = changed;
     links.values().removeIf(link -> !link.address.equals(changed.get(link.id)));
-    changed.forEach(
-        (id, address) -> {
-          if (id != config.nodeId() && !links.containsKey(id)) {
-            ModeledLink link = new ModeledLink(id, address);
-            links.put(id, link);
-            owner.schedule(1, link::keepDialing);
-          }
-        });
+    changed.forEach((id, address) -> {
+      if (id != config.nodeId() && !links.containsKey(id)) {
+        ModeledLink link = new ModeledLink(id, address);
+        links.put(id, link);
+        owner.schedule(1, link::keepDialing);
+      }
+    });
   }
 
   @Override

@@ -365,10 +365,9 @@ public final class SimulateCommand implements Callable<Integer> {
     return Arrays.stream(OwnerPolicy.values())
         .filter(candidate -> candidate.toString().equals(owners))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "--owners must be leader or every-node, but is " + owners));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "--owners must be leader or every-node, but is " + owners));
   }
 
   private int run(SeedRange range, Profile faultProfile, long limitNanos, AtomicBoolean interrupted)

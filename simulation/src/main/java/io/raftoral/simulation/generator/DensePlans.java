@@ -241,20 +241,17 @@ final class DensePlans {
     // so that a quorum is often available between faults.
     Knobs shortTimeoutKnobs = knobs.with(Math.max(2, knobs.tickMs() / 3), knobs.snapshotEntries());
     for (PlanGenerator.Kind kind : kinds) {
-      repeat(
-          () -> {
-            Fault fault =
-                PlanGenerator.fault(random, kind, anyTime(), voters, spares, shortTimeoutKnobs);
-            faults.add(fault);
-            if (fault instanceof Fault.Membership change
-                && change.passage() == Fault.Passage.JOINT_EXPLICIT) {
-              faults.add(
-                  new Fault.Membership(
-                      change.atMs() + randomElectionTimeoutsMs(0, 4),
-                      List.of(),
-                      Fault.Passage.AUTO));
-            }
-          });
+      repeat(() -> {
+        Fault fault =
+            PlanGenerator.fault(random, kind, anyTime(), voters, spares, shortTimeoutKnobs);
+        faults.add(fault);
+        if (fault instanceof Fault.Membership change
+            && change.passage() == Fault.Passage.JOINT_EXPLICIT) {
+          faults.add(
+              new Fault.Membership(
+                  change.atMs() + randomElectionTimeoutsMs(0, 4), List.of(), Fault.Passage.AUTO));
+        }
+      });
     }
     if (random.chance(0.5)) {
       repeat(this::addLeaderChange);
@@ -263,9 +260,8 @@ final class DensePlans {
       repeat(this::addSnapshotCatchUp);
     }
     if (random.chance(0.2)) {
-      repeat(
-          () ->
-              faults.add(new Fault.Shutdown(anyTime(), anyNode(), randomElectionTimeoutsMs(0, 2))));
+      repeat(() ->
+          faults.add(new Fault.Shutdown(anyTime(), anyNode(), randomElectionTimeoutsMs(0, 2))));
     }
     if (random.chance(0.4)) {
       addFilters();
@@ -350,16 +346,15 @@ final class DensePlans {
         hasWorkflows && random.chance(0.6)
             ? random.pick(Fault.Traffic.REQUESTS, Fault.Traffic.RESPONSES)
             : random.pick(Fault.Traffic.values());
-    repeat(
-        () ->
-            faults.add(
-                new Fault.Filter(
-                    anyTime(),
-                    anyNode(),
-                    randomElectionTimeoutsMs(1, 4),
-                    traffic,
-                    random.pick(0.3, 1.0),
-                    random.pick(0L, timeoutMs / 2, 3 * timeoutMs))));
+    repeat(() ->
+        faults.add(
+            new Fault.Filter(
+                anyTime(),
+                anyNode(),
+                randomElectionTimeoutsMs(1, 4),
+                traffic,
+                random.pick(0.3, 1.0),
+                random.pick(0L, timeoutMs / 2, 3 * timeoutMs))));
   }
 
   private void addTrigger() {

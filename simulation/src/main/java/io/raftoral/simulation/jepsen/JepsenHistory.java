@@ -117,10 +117,8 @@ public final class JepsenHistory {
     }
     openCalls
         .values()
-        .forEach(
-            invocationIndex ->
-                addPending(
-                    operations, events.get(invocationIndex), invocationIndex, keyed, versioned));
+        .forEach(invocationIndex ->
+            addPending(operations, events.get(invocationIndex), invocationIndex, keyed, versioned));
     return operations;
   }
 
@@ -148,18 +146,17 @@ public final class JepsenHistory {
       text.lines()
           .map(LOG_LINE::matcher)
           .filter(Matcher::matches)
-          .forEach(
-              line -> {
-                List<@Nullable Object> value = Edn.read(line.group(4));
-                List<@Nullable Object> process = Edn.read(line.group(1));
-                add(
-                    events,
-                    process.getFirst(),
-                    line.group(2),
-                    line.group(3),
-                    value.isEmpty() ? null : value.getFirst(),
-                    null);
-              });
+          .forEach(line -> {
+            List<@Nullable Object> value = Edn.read(line.group(4));
+            List<@Nullable Object> process = Edn.read(line.group(1));
+            add(
+                events,
+                process.getFirst(),
+                line.group(2),
+                line.group(3),
+                value.isEmpty() ? null : value.getFirst(),
+                null);
+          });
     } else {
       flatten(Edn.read(text), events);
     }

@@ -171,19 +171,18 @@ final class Mutations {
             method ->
                 (method.methodName().stringValue() + method.methodType().stringValue())
                     .equals(mutant.method()),
-            java.lang.classfile.CodeTransform.ofStateful(
-                () -> {
-                  int[] instructionIndex = {0};
-                  return (builder, element) -> {
-                    if (element instanceof Instruction instruction
-                        && instructionIndex[0]++ == mutant.instruction()) {
-                      change(builder, instruction, mutant.change());
-                      applied[0] = true;
-                    } else {
-                      builder.with(element);
-                    }
-                  };
-                }));
+            java.lang.classfile.CodeTransform.ofStateful(() -> {
+              int[] instructionIndex = {0};
+              return (builder, element) -> {
+                if (element instanceof Instruction instruction
+                    && instructionIndex[0]++ == mutant.instruction()) {
+                  change(builder, instruction, mutant.change());
+                  applied[0] = true;
+                } else {
+                  builder.with(element);
+                }
+              };
+            }));
     byte[] mutated = files.transformClass(files.parse(original), transform);
     if (!applied[0]) {
       throw new IllegalStateException("the class has no such instruction: " + mutant);

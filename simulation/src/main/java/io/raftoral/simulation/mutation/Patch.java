@@ -232,20 +232,19 @@ sealed interface Patch {
       case CallsOnThrow p ->
           ClassTransform.transformingMethodBodies(
               method -> method.methodName().equalsString(p.method()),
-              CodeTransform.endHandler(
-                  code -> {
-                    changes.incrementAndGet();
-                    Label handler = code.newBoundLabel();
-                    code.exceptionCatch(
-                            code.startLabel(), handler, handler, ClassDesc.of(p.exception()))
-                        .aload(0)
-                        .ldc("planted")
-                        .invokevirtual(
-                            ClassDesc.of(p.className()),
-                            p.callee(),
-                            MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String))
-                        .athrow();
-                  }));
+              CodeTransform.endHandler(code -> {
+                changes.incrementAndGet();
+                Label handler = code.newBoundLabel();
+                code.exceptionCatch(
+                        code.startLabel(), handler, handler, ClassDesc.of(p.exception()))
+                    .aload(0)
+                    .ldc("planted")
+                    .invokevirtual(
+                        ClassDesc.of(p.className()),
+                        p.callee(),
+                        MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String))
+                    .athrow();
+              }));
       case CallsOther p ->
           replacing(
               p.method(),
@@ -354,11 +353,10 @@ sealed interface Patch {
     TypeKind kind = TypeKind.from(method.methodTypeSymbol().returnType());
     return (builder, element) -> {
       if (element instanceof CodeModel) {
-        builder.withCode(
-            code -> {
-              constant(code, kind, value);
-              code.return_(kind);
-            });
+        builder.withCode(code -> {
+          constant(code, kind, value);
+          code.return_(kind);
+        });
       } else {
         builder.with(element);
       }

@@ -121,14 +121,13 @@ public final class WorkerJvm implements AutoCloseable {
   /** Returns the next line, or null on a timeout or at the end of the stream. */
   private static @Nullable String readResponse(Running jvm, Duration within) {
     CompletableFuture<@Nullable String> line =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return jvm.responses().readLine();
-              } catch (IOException e) {
-                return null;
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return jvm.responses().readLine();
+          } catch (IOException e) {
+            return null;
+          }
+        });
     try {
       return line.get(within.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {

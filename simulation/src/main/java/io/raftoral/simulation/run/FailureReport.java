@@ -70,11 +70,10 @@ public final class FailureReport {
     private static String faults(SimPlan plan) {
       StringBuilder text = new StringBuilder();
       plan.faults()
-          .forEach(
-              fault ->
-                  text.append(
-                      String.format(
-                          Locale.ROOT, "  %6d ms  %s%n", fault.atMs(), Describe.fault(fault))));
+          .forEach(fault ->
+              text.append(
+                  String.format(
+                      Locale.ROOT, "  %6d ms  %s%n", fault.atMs(), Describe.fault(fault))));
       return text.toString();
     }
   }

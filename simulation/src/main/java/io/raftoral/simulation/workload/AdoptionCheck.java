@@ -93,10 +93,8 @@ final class AdoptionCheck {
 
   void onApplied(int node, WorkflowEngine engine) {
     engines.put(node, engine);
-    records.forEach(
-        (id, record) ->
-            newestEpochs.merge(
-                id, engine.ownership().epoch(record.ownerSlot()).value(), Math::max));
+    records.forEach((id, record) ->
+        newestEpochs.merge(id, engine.ownership().epoch(record.ownerSlot()).value(), Math::max));
   }
 
   void onCommand(WorkflowProto.Command command) {
@@ -145,9 +143,8 @@ final class AdoptionCheck {
       }
     }
     return batch -> {
-      deposedByReport.forEach(
-          (report, deposed) ->
-              checkReceipt(node, report, deposed, batch.rejections().get(report.execution())));
+      deposedByReport.forEach((report, deposed) ->
+          checkReceipt(node, report, deposed, batch.rejections().get(report.execution())));
       batch.executions().forEach(execution -> checkSender(node, board, execution.effect()));
     };
   }

@@ -105,14 +105,13 @@ final class BackupCheck {
               var _ =
                   replays
                       .replay(info.slot(), info.run(), REPLAY_TIMEOUT_MS)
-                      .thenAccept(
-                          result -> {
-                            require(
-                                result instanceof ReplayResult.Replayed,
-                                "every run of a backup to replay",
-                                List.of(info, result));
-                            marks.hit(Mark.BACKUP_REPLAYED);
-                          });
+                      .thenAccept(result -> {
+                        require(
+                            result instanceof ReplayResult.Replayed,
+                            "every run of a backup to replay",
+                            List.of(info, result));
+                        marks.hit(Mark.BACKUP_REPLAYED);
+                      });
               return true;
             });
   }

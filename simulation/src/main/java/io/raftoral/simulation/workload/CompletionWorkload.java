@@ -132,22 +132,21 @@ final class CompletionWorkload {
   private void respond(String tokenJson) {
     CompletionToken token = CompletionToken.parse(tokenJson.substring(1, tokenJson.length() - 1));
     byte[] response = bytes(CompletionResponse.ofResult(tokenJson));
-    onAnyNode(
-        engine -> {
-          var _ =
-              engine
-                  .requests()
-                  .execute(
-                      new Request.Signal(
-                          ID,
-                          token.requestId(),
-                          token.signal(),
-                          response,
-                          false,
-                          Request.Command.ANY_RUN,
-                          false,
-                          ""));
-        });
+    onAnyNode(engine -> {
+      var _ =
+          engine
+              .requests()
+              .execute(
+                  new Request.Signal(
+                      ID,
+                      token.requestId(),
+                      token.signal(),
+                      response,
+                      false,
+                      Request.Command.ANY_RUN,
+                      false,
+                      ""));
+    });
   }
 
   private void onAnyNode(Consumer<WorkflowEngine> action) {

@@ -252,11 +252,10 @@ final class DeploymentWorkload {
   private boolean isRolloutStuck() {
     return phase == Phase.MIXED
         && announcedNewBuild.entrySet().stream()
-            .anyMatch(
-                member ->
-                    !member.getValue()
-                        && !removedMembers.contains(member.getKey())
-                        && cluster.isRetired(member.getKey().intValue()));
+            .anyMatch(member ->
+                !member.getValue()
+                    && !removedMembers.contains(member.getKey())
+                    && cluster.isRetired(member.getKey().intValue()));
   }
 
   private void submit(String id) {

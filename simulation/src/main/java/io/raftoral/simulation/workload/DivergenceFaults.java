@@ -69,10 +69,8 @@ final class DivergenceFaults {
     engine.setDivergenceReporter(reports::add);
     List<Request.Diverged> newReports = List.copyOf(reports);
     reports.clear();
-    newReports.forEach(
-        report ->
-            unreportedDivergences.remove(
-                List.of(report.workflowId(), report.divergence().problem())));
+    newReports.forEach(report ->
+        unreportedDivergences.remove(List.of(report.workflowId(), report.divergence().problem())));
     if (!unreportedDivergences.isEmpty()) {
       cluster.violated(
           Invariant.COMMANDS,
@@ -81,13 +79,12 @@ final class DivergenceFaults {
           unreportedDivergences.toString());
     }
     new TreeMap<>(blockedSinceMs)
-        .forEach(
-            (id, sinceMs) -> {
-              if (cluster.nowMs() - sinceMs >= BLOCKED_MS) {
-                blockedSinceMs.remove(id);
-                var _ = engine.views().resolveBlocked(id, true);
-              }
-            });
+        .forEach((id, sinceMs) -> {
+          if (cluster.nowMs() - sinceMs >= BLOCKED_MS) {
+            blockedSinceMs.remove(id);
+            var _ = engine.views().resolveBlocked(id, true);
+          }
+        });
     return newReports;
   }
 }

@@ -310,13 +310,12 @@ final class EffectLedger {
    */
   private boolean sharesToken(Call call) {
     return seen(call.context().workflowId()).calls().stream()
-        .anyMatch(
-            other ->
-                other.run() == call.run()
-                    && other.node() == call.node()
-                    && other.context().fencingToken() == call.context().fencingToken()
-                    && !other.place().branch().equals(call.place().branch())
-                    && overlaps(other, call));
+        .anyMatch(other ->
+            other.run() == call.run()
+                && other.node() == call.node()
+                && other.context().fencingToken() == call.context().fencingToken()
+                && !other.place().branch().equals(call.place().branch())
+                && overlaps(other, call));
   }
 
   /** Whether {@code earlier} may still have been in flight when {@code call} got its token. */

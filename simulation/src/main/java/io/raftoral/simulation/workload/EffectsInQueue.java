@@ -156,11 +156,10 @@ final class EffectsInQueue {
     ModeledRequest parkedRequest = claim(run, permitRequest);
     if (parkedRequest == null
         && events.stream()
-            .anyMatch(
-                event ->
-                    event instanceof Applied.PermitDecision decision
-                        && !decision.granted()
-                        && decision.number() == number)) {
+            .anyMatch(event ->
+                event instanceof Applied.PermitDecision decision
+                    && !decision.granted()
+                    && decision.number() == number)) {
       model.refuses(permitRequest.id);
       return;
     }
@@ -268,11 +267,10 @@ final class EffectsInQueue {
    */
   private @Nullable ModeledRequest claim(long run, ModeledRequest permitRequest) {
     List<Long> matching =
-        parkedRequestNumbers(
-            candidate ->
-                candidate.run == run
-                    && candidate.entry.equals(permitRequest.entry)
-                    && candidate.effect.equals(permitRequest.effect));
+        parkedRequestNumbers(candidate ->
+            candidate.run == run
+                && candidate.entry.equals(permitRequest.entry)
+                && candidate.effect.equals(permitRequest.effect));
     return matching.isEmpty() || suspendedRuns.contains(run)
         ? null
         : requestsOf(Holder.NOBODY).remove(matching.getFirst());

@@ -41,14 +41,13 @@ final class ExportDestination {
     this.random = random;
     failureChance = random.pick(0.0, 0.02, 0.2);
     runs.onDeleted(this::onDeleted);
-    runs.onExporterChanged(
-        change -> {
-          switch (change.kind()) {
-            case ATTACH -> onAttached(reference);
-            case DETACH -> attached = false;
-            case SKIP -> exemptRuns.add(change.run());
-          }
-        });
+    runs.onExporterChanged(change -> {
+      switch (change.kind()) {
+        case ATTACH -> onAttached(reference);
+        case DETACH -> attached = false;
+        case SKIP -> exemptRuns.add(change.run());
+      }
+    });
   }
 
   /**

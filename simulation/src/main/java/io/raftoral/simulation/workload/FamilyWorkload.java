@@ -71,15 +71,13 @@ final class FamilyWorkload {
         require(joined[0] == CLIENTS, "an update was handled twice");
       }
       case "saga" ->
-          context.saga(
-              saga -> {
-                saga.compensateWith(
-                    () -> {
-                      context.sleep(Program.TIMEOUT);
-                      context.signal(ID, RELEASED, context.workflowId());
-                    });
-                return context.receive("never", Long.class);
-              });
+          context.saga(saga -> {
+            saga.compensateWith(() -> {
+              context.sleep(Program.TIMEOUT);
+              context.signal(ID, RELEASED, context.workflowId());
+            });
+            return context.receive("never", Long.class);
+          });
       case "canceller" -> context.cancel(ID, "cancelled by a child");
       default -> {
         // The role is the digits received so far, and 0 ends them.

@@ -214,12 +214,9 @@ final class InteractionWorkload {
                     engine
                         .waits()
                         .awaitUpdate(ID, requestId)
-                        .thenAccept(
-                            result ->
-                                done.complete(
-                                    result instanceof Result.Value value
-                                        ? parse(value.json())
-                                        : TORN));
+                        .thenAccept(result ->
+                            done.complete(
+                                result instanceof Result.Value value ? parse(value.json()) : TORN));
               });
       case READ_STORED, READ_REPLAYED -> {
         Request.Query query =

@@ -88,12 +88,11 @@ final class LongTaskProgram {
       }
     } catch (WorkflowCancelledException cancelled) {
       var _ =
-          context.shielded(
-              () ->
-                  context
-                      .sideEffect(COMPENSATION, Long.class, _ -> 0L)
-                      .withTimeout(Program.LONG_TIMEOUT)
-                      .call());
+          context.shielded(() ->
+              context
+                  .sideEffect(COMPENSATION, Long.class, _ -> 0L)
+                  .withTimeout(Program.LONG_TIMEOUT)
+                  .call());
       throw cancelled;
     } catch (OutcomeUnknownException unknown) {
       if (kind != Kind.ONCE && kind != Kind.DECLINED) {

@@ -170,18 +170,16 @@ final class MixedQueueClient implements QueueWorkload {
   }
 
   private void next() {
-    step(
-        () -> {
-          // Interfere less often with queued side effects, so that there is a backlog when a node
-          // fails.
-          if (random.chance(queuesEffects ? 0.015 : 0.06)) {
-            interfere(
-                queuesEffects ? EFFECT_QUEUE : QUEUE,
-                random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
-          } else {
-            next();
-          }
-        });
+    step(() -> {
+      // Interfere less often with queued side effects, so that there is a backlog when a node
+      // fails.
+      if (random.chance(queuesEffects ? 0.015 : 0.06)) {
+        interfere(
+            queuesEffects ? EFFECT_QUEUE : QUEUE, random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
+      } else {
+        next();
+      }
+    });
   }
 
   private void interfere(String queue, Kind kind) {

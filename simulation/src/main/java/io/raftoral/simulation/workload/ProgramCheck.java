@@ -133,13 +133,12 @@ final class ProgramCheck {
         "its reported journal length is " + positions + " positions");
     journals
         .answers()
-        .forEach(
-            (value, answer) -> {
-              String clientResult = inputs.answers().get(value);
-              require(
-                  clientResult == null || clientResult.equals(answer),
-                  "update " + value + " returned " + answer + ", not " + clientResult);
-            });
+        .forEach((value, answer) -> {
+          String clientResult = inputs.answers().get(value);
+          require(
+              clientResult == null || clientResult.equals(answer),
+              "update " + value + " returned " + answer + ", not " + clientResult);
+        });
   }
 
   /** Interprets the program, and returns the kind of its final entry. */
@@ -311,10 +310,9 @@ final class ProgramCheck {
       EffectLedger.Seen serviceCalls, long runNumber, EffectLedger.Place begun, String value) {
     return serviceCalls.answered(runNumber, begun, value)
         || serviceCalls.calls().stream()
-            .anyMatch(
-                call ->
-                    journals.normalize(call.place()).equals(begun)
-                        && serviceCalls.answered(runNumber, call.place(), value));
+            .anyMatch(call ->
+                journals.normalize(call.place()).equals(begun)
+                    && serviceCalls.answered(runNumber, call.place(), value));
   }
 
   static boolean isNumber(String value) {

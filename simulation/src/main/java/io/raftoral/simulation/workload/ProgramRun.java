@@ -241,11 +241,10 @@ final class ProgramRun {
 
   private void sagaStep(String steps) {
     try {
-      context.saga(
-          saga -> {
-            saga.compensateWith(this::compensate);
-            return run(steps);
-          });
+      context.saga(saga -> {
+        saga.compensateWith(this::compensate);
+        return run(steps);
+      });
     } catch (Program.Declined declined) {
       see(Program.FAILED);
     }

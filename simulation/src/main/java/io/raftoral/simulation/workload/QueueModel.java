@@ -297,20 +297,19 @@ final class QueueModel {
     }
     boolean oldestGoesFirst = (begun + 1) % OLDEST_FIRST_INTERVAL == 0;
     long since = positions.getOrDefault(subqueue, steps);
-    positions.forEach(
-        (other, otherSince) -> {
-          if (oldestGoesFirst && otherSince < since) {
-            violated(
-                "every tenth permit to go to the oldest queue position",
-                id + " begins before " + other);
-          } else if (!oldestGoesFirst && other.priority() < subqueue.priority()) {
-            violated("a better priority to go first", id + " begins before " + other);
-          } else if (other.priority() == subqueue.priority() && otherSince < since) {
-            violated("keys to take turns", id + " begins before " + other);
-          } else if (other.priority() < subqueue.priority()) {
-            marks.hit(Mark.QUEUE_PASSED_PRIORITY_OVER);
-          }
-        });
+    positions.forEach((other, otherSince) -> {
+      if (oldestGoesFirst && otherSince < since) {
+        violated(
+            "every tenth permit to go to the oldest queue position",
+            id + " begins before " + other);
+      } else if (!oldestGoesFirst && other.priority() < subqueue.priority()) {
+        violated("a better priority to go first", id + " begins before " + other);
+      } else if (other.priority() == subqueue.priority() && otherSince < since) {
+        violated("keys to take turns", id + " begins before " + other);
+      } else if (other.priority() < subqueue.priority()) {
+        marks.hit(Mark.QUEUE_PASSED_PRIORITY_OVER);
+      }
+    });
   }
 
   /** Records that a workflow is suspended in a wait of up to {@code waitMs} in total. */

@@ -138,28 +138,27 @@ final class QueueRequests {
               engine
                   .requests()
                   .execute(request)
-                  .whenComplete(
-                      (answer, refused) -> {
-                        if (thisAttempt == attempt) {
-                          int next = ++attempt;
-                          if (refused == null) {
-                            done.accept(answer, node);
-                          } else if (mayBeRejected
-                              && request instanceof Request.StartAgain
-                              && isRejected(refused)) {
-                            done.accept(null, node);
-                          } else {
-                            marks.hit(Mark.COMMAND_REFUSED);
-                            later(
-                                RETRY_NANOS,
-                                () -> {
-                                  if (next == attempt) {
-                                    sendWithRetries(request, done);
-                                  }
-                                });
-                          }
-                        }
-                      });
+                  .whenComplete((answer, refused) -> {
+                    if (thisAttempt == attempt) {
+                      int next = ++attempt;
+                      if (refused == null) {
+                        done.accept(answer, node);
+                      } else if (mayBeRejected
+                          && request instanceof Request.StartAgain
+                          && isRejected(refused)) {
+                        done.accept(null, node);
+                      } else {
+                        marks.hit(Mark.COMMAND_REFUSED);
+                        later(
+                            RETRY_NANOS,
+                            () -> {
+                              if (next == attempt) {
+                                sendWithRetries(request, done);
+                              }
+                            });
+                      }
+                    }
+                  });
         });
   }
 

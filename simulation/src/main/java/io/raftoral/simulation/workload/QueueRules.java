@@ -46,10 +46,9 @@ final class QueueRules {
         QueueEntry entry = Objects.requireNonNull(start.queue());
         long holders =
             queued(entry.queue())
-                .filter(
-                    other ->
-                        !entry.deduplicationKey().isEmpty()
-                            && other.deduplicationKey().equals(entry.deduplicationKey()))
+                .filter(other ->
+                    !entry.deduplicationKey().isEmpty()
+                        && other.deduplicationKey().equals(entry.deduplicationKey()))
                 .count();
         rule.require(
             step.status() == RequestStatus.DUPLICATE ? holders == 1 : holders <= 1,

@@ -310,10 +310,8 @@ public final class ReferenceState implements ReferenceModel {
     current
         .reader
         .queueDueTimes()
-        .forEach(
-            (queue, dueMs) ->
-                checkDeadline(
-                    dueMs, limitMs, "a queue to dispatch as soon as its rate allows", queue));
+        .forEach((queue, dueMs) ->
+            checkDeadline(dueMs, limitMs, "a queue to dispatch as soon as its rate allows", queue));
   }
 
   private void checkDeadline(long dueMs, long limitMs, String expected, Object subject) {

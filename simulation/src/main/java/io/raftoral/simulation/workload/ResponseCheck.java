@@ -62,25 +62,24 @@ final class ResponseCheck {
    */
   void check(SimRandom random) {
     List<Runnable> deferredChecks = new ArrayList<>();
-    pending.removeIf(
-        each -> {
-          if (each.response.isDone()) {
-            checkResponse(each);
-            return true;
-          }
-          if (each.request instanceof Request.Wait wait) {
-            if (random.chance(0.1)) {
-              deferredChecks.add(() -> checkStillWaiting(each, wait));
-            }
-          } else {
-            require(
-                Math.min(cluster.nowMs() - each.sentMs, cluster.responsiveMs()) < RESPONSE_MS,
-                Invariant.TIMELY,
-                each,
-                "a healthy cluster to respond to every request");
-          }
-          return false;
-        });
+    pending.removeIf(each -> {
+      if (each.response.isDone()) {
+        checkResponse(each);
+        return true;
+      }
+      if (each.request instanceof Request.Wait wait) {
+        if (random.chance(0.1)) {
+          deferredChecks.add(() -> checkStillWaiting(each, wait));
+        }
+      } else {
+        require(
+            Math.min(cluster.nowMs() - each.sentMs, cluster.responsiveMs()) < RESPONSE_MS,
+            Invariant.TIMELY,
+            each,
+            "a healthy cluster to respond to every request");
+      }
+      return false;
+    });
     // These checks run after the iteration: they read the state, so a failing disk may stop the
     // node, which modifies the pending list.
     deferredChecks.forEach(Runnable::run);

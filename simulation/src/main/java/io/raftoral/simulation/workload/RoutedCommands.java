@@ -60,42 +60,40 @@ final class RoutedCommands {
     int node = (int) engine.ownership().self().node();
     countExecutions(node, command, 1);
     return serve(node, command)
-        .thenApply(
-            answer -> {
-              if (answer instanceof Answer.Refused refused) {
-                if (refused.refusal().retryable()
-                    && refused.refusal() != Answer.Refusal.OUTCOME_UNKNOWN) {
-                  countExecutions(node, command, -1);
-                }
-                throw refused.refusal().toException(refused.message());
-              }
-              if (answer instanceof Answer.Started && leasesHold) {
-                int reader = 1 + random.nextInt(cluster.nodes());
-                world.after(
-                    0,
-                    reader,
-                    EventKind.CLIENT,
-                    () -> cluster.onNode(reader, _ -> checkVisible(reader, command.workflowId())));
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (answer instanceof Answer.Refused refused) {
+            if (refused.refusal().retryable()
+                && refused.refusal() != Answer.Refusal.OUTCOME_UNKNOWN) {
+              countExecutions(node, command, -1);
+            }
+            throw refused.refusal().toException(refused.message());
+          }
+          if (answer instanceof Answer.Started && leasesHold) {
+            int reader = 1 + random.nextInt(cluster.nodes());
+            world.after(
+                0,
+                reader,
+                EventKind.CLIENT,
+                () -> cluster.onNode(reader, _ -> checkVisible(reader, command.workflowId())));
+          }
+          return answer;
+        });
   }
 
   /** Sends a start whose ID may have been reused, and checks that it finds no outdated run. */
   private CompletableFuture<Answer> startReusableId(WorkflowEngine engine, Request.Start start) {
     long newestRun = finishedRuns.newestBegun(start.workflowId());
     return executeWhenCaughtUp(engine, start)
-        .thenApply(
-            answer -> {
-              if (leasesHold && answer instanceof Answer.Started(long run) && run < newestRun) {
-                cluster.violated(
-                    Invariant.I8_LINEARIZABLE,
-                    (int) engine.ownership().self().node(),
-                    start.shown() + " to find run " + newestRun + " or a later one",
-                    "run " + run);
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (leasesHold && answer instanceof Answer.Started(long run) && run < newestRun) {
+            cluster.violated(
+                Invariant.I8_LINEARIZABLE,
+                (int) engine.ownership().self().node(),
+                start.shown() + " to find run " + newestRun + " or a later one",
+                "run " + run);
+          }
+          return answer;
+        });
   }
 
   /**
@@ -109,12 +107,11 @@ final class RoutedCommands {
         ? proposed
         : engine
             .readBarrier()
-            .thenCompose(
-                _ ->
-                    engine.views().exists(start.workflowId())
-                        ? engine.requests().execute(start)
-                        : CompletableFuture.failedFuture(
-                            Answer.Refusal.NO_LEADER.toException("the run has expired")));
+            .thenCompose(_ ->
+                engine.views().exists(start.workflowId())
+                    ? engine.requests().execute(start)
+                    : CompletableFuture.failedFuture(
+                        Answer.Refusal.NO_LEADER.toException("the run has expired")));
   }
 
   /** Checks that a signal is not in the log while all its attempts are reported as not executed. */
@@ -137,31 +134,28 @@ final class RoutedCommands {
   private void checkVisible(int node, String id) {
     var _ =
         serve(node, new Request.Describe(id))
-            .thenAccept(
-                answer -> {
-                  if (answer instanceof Answer.Refused refused
-                      && refused.refusal() == Answer.Refusal.UNKNOWN_WORKFLOW) {
-                    cluster.violated(
-                        Invariant.I8_LINEARIZABLE,
-                        node,
-                        "a read to see the acknowledged start of " + id,
-                        refused.message());
-                  }
-                });
+            .thenAccept(answer -> {
+              if (answer instanceof Answer.Refused refused
+                  && refused.refusal() == Answer.Refusal.UNKNOWN_WORKFLOW) {
+                cluster.violated(
+                    Invariant.I8_LINEARIZABLE,
+                    node,
+                    "a read to see the acknowledged start of " + id,
+                    refused.message());
+              }
+            });
   }
 
   private CompletableFuture<Answer> serve(int node, Request request) {
     // Short timeouts expire while the request is in flight.
     return cluster
         .serve(node, request, random.pick(10, 100, 350, 2_000))
-        .thenApply(
-            answer -> {
-              if (HostedRequestServer.isInternalError(answer)
-                  && !answer.toString().contains("simulated disk")) {
-                cluster.violated(
-                    Invariant.NO_CRASH, node, "no error in " + request, answer.toString());
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (HostedRequestServer.isInternalError(answer)
+              && !answer.toString().contains("simulated disk")) {
+            cluster.violated(Invariant.NO_CRASH, node, "no error in " + request, answer.toString());
+          }
+          return answer;
+        });
   }
 }

@@ -118,22 +118,21 @@ final class ScheduleCheck {
     }
     decisions
         .decidedMs()
-        .forEach(
-            (timeMs, atMs) -> {
-              boolean missed = atMs - timeMs > expectations.catchUpMs();
-              boolean started = startedDueTimes.contains(timeMs);
-              ProgramCheck.require(
-                  !started || !missed || expectations.extra().contains(timeMs),
-                  "a run for "
-                      + Instant.ofEpochMilli(timeMs)
-                      + ", which is outside the catch-up window");
-              ProgramCheck.require(
-                  started || missed || isSkipJustified(timeMs, atMs, lastDueTimeMs),
-                  "no run for "
-                      + Instant.ofEpochMilli(timeMs)
-                      + ", and no reason to skip it at "
-                      + Instant.ofEpochMilli(atMs));
-            });
+        .forEach((timeMs, atMs) -> {
+          boolean missed = atMs - timeMs > expectations.catchUpMs();
+          boolean started = startedDueTimes.contains(timeMs);
+          ProgramCheck.require(
+              !started || !missed || expectations.extra().contains(timeMs),
+              "a run for "
+                  + Instant.ofEpochMilli(timeMs)
+                  + ", which is outside the catch-up window");
+          ProgramCheck.require(
+              started || missed || isSkipJustified(timeMs, atMs, lastDueTimeMs),
+              "no run for "
+                  + Instant.ofEpochMilli(timeMs)
+                  + ", and no reason to skip it at "
+                  + Instant.ofEpochMilli(atMs));
+        });
   }
 
   /** Whether the overlap policy explains why a due time has no run. */

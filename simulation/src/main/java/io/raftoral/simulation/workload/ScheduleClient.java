@@ -146,25 +146,24 @@ final class ScheduleClient {
           var _ =
               request
                   .apply(engine)
-                  .whenComplete(
-                      (response, refused) -> {
-                        if (thisAttempt == attempt) {
-                          attempt++;
-                          if (refused == null) {
-                            done.accept(engine);
-                          } else {
-                            marks.hit(Mark.COMMAND_REFUSED);
-                            int next = attempt;
-                            later(
-                                (long) RETRY_NANOS,
-                                () -> {
-                                  if (next == attempt) {
-                                    sendWithRetries(request, done);
-                                  }
-                                });
-                          }
-                        }
-                      });
+                  .whenComplete((response, refused) -> {
+                    if (thisAttempt == attempt) {
+                      attempt++;
+                      if (refused == null) {
+                        done.accept(engine);
+                      } else {
+                        marks.hit(Mark.COMMAND_REFUSED);
+                        int next = attempt;
+                        later(
+                            (long) RETRY_NANOS,
+                            () -> {
+                              if (next == attempt) {
+                                sendWithRetries(request, done);
+                              }
+                            });
+                      }
+                    }
+                  });
         });
   }
 

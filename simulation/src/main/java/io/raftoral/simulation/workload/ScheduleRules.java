@@ -135,10 +135,9 @@ final class ScheduleRules {
                   && after.progress().nextMs() == old.nextMs()
                   && (before.queue() != null
                       || change.timesMs().stream()
-                          .allMatch(
-                              timeMs ->
-                                  after.progress().waiting().contains(timeMs)
-                                      || runOf(before, timeMs) != null));
+                          .allMatch(timeMs ->
+                              after.progress().waiting().contains(timeMs)
+                                  || runOf(before, timeMs) != null));
         };
     rule.require(
         applied && before.isAs(change.expectedRevision(), false),

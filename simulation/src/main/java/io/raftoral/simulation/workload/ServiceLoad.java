@@ -71,9 +71,8 @@ final class ServiceLoad {
   private long callsWithSameKey(EffectContext effect) {
     return untilNanos.keySet().stream()
         .map(Call::context)
-        .filter(
-            other ->
-                QueuedWork.hasKeys(other.workflowId()) && other.effect().equals(effect.effect()))
+        .filter(other ->
+            QueuedWork.hasKeys(other.workflowId()) && other.effect().equals(effect.effect()))
         .count();
   }
 

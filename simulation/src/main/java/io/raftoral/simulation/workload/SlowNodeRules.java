@@ -82,11 +82,10 @@ final class SlowNodeRules {
     long up =
         plan.nodes()
             - plan.faults().stream()
-                .filter(
-                    each ->
-                        each instanceof Fault.Crash
-                            && nowMs > each.atMs() + SPREAD_MS
-                            && nowMs < endMs(each))
+                .filter(each ->
+                    each instanceof Fault.Crash
+                        && nowMs > each.atMs() + SPREAD_MS
+                        && nowMs < endMs(each))
                 .count();
     if (engine.leadership().role().leader() == Message.NOBODY) {
       leaderlessMs.put(node, nowMs);

@@ -79,14 +79,13 @@ public final class SlowNodeWorkload implements EngineWorkload {
     movesAreGraceful =
         rules.onlySickNode() > 0
             && plan.faults().stream()
-                .allMatch(
-                    each ->
-                        switch (each) {
-                          case Fault.Transfer _ -> each.atMs() < FIRST_ORDER_MS;
-                          // Slower links let leases lapse.
-                          case Fault.LinksSlow links -> links.delayMs() <= 150;
-                          default -> each instanceof Fault.EffectsFail;
-                        });
+                .allMatch(each ->
+                    switch (each) {
+                      case Fault.Transfer _ -> each.atMs() < FIRST_ORDER_MS;
+                      // Slower links let leases lapse.
+                      case Fault.LinksSlow links -> links.delayMs() <= 150;
+                      default -> each instanceof Fault.EffectsFail;
+                    });
     RollingUpgrade announcements = new RollingUpgrade(world, cluster, marks);
     for (int node = 1; node <= plan.allNodes(); node++) {
       announcements.announce(node);

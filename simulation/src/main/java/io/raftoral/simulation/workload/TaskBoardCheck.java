@@ -116,12 +116,11 @@ final class TaskBoardCheck {
         "accepted one of " + ended);
     batch
         .rejections()
-        .forEach(
-            (id, receipt) ->
-                require(
-                    lapsed.contains(id) || !receipt.toString().contains("sent no heartbeat"),
-                    "a node never to expire a lease before its worker does",
-                    receipt.toString()));
+        .forEach((id, receipt) ->
+            require(
+                lapsed.contains(id) || !receipt.toString().contains("sent no heartbeat"),
+                "a node never to expire a lease before its worker does",
+                receipt.toString()));
     batch.executions().forEach(execution -> renewedMs.put(execution.id(), nowMs()));
   }
 

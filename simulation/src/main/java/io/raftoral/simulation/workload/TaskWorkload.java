@@ -449,10 +449,8 @@ final class TaskWorkload implements SimWorker.Environment {
       longTaskWorkers.values().stream()
           .flatMap(LongTaskWorker::cancellableExecutions)
           .filter(id -> adoption.wasRecordedIn(id, effect.run()))
-          .forEach(
-              id ->
-                  violated(
-                      "a compensation to wait for the cancelled task", id + " is still running"));
+          .forEach(id ->
+              violated("a compensation to wait for the cancelled task", id + " is still running"));
     }
     if (effect.name().equals(TaskProgram.LATE.name()) && !healed) {
       violated(

@@ -127,15 +127,14 @@ final class WaitingWorkflow {
         context.await(() -> notified);
       }
       case TIMEOUT_IN_SAGA ->
-          context.saga(
-              saga -> {
-                saga.compensateWith(() -> call(RESUMED));
-                context
-                    .sideEffect(CHARGED, Long.class, service)
-                    .withTimeout(Duration.ofMinutes(1))
-                    .call();
-                return receive();
-              });
+          context.saga(saga -> {
+            saga.compensateWith(() -> call(RESUMED));
+            context
+                .sideEffect(CHARGED, Long.class, service)
+                .withTimeout(Duration.ofMinutes(1))
+                .call();
+            return receive();
+          });
       case CAUGHT_CANCELLATION -> {
         try {
           receive();
@@ -144,16 +143,14 @@ final class WaitingWorkflow {
         }
       }
       case FAILING_HANDLER ->
-          awaitHandler(
-              () -> {
-                throw new Program.Declined();
-              });
+          awaitHandler(() -> {
+            throw new Program.Declined();
+          });
       case UNFINISHED_HANDLER -> {
-        awaitHandler(
-            () -> {
-              context.sleep(duration);
-              call(RESUMED);
-            });
+        awaitHandler(() -> {
+          context.sleep(duration);
+          call(RESUMED);
+        });
         return 0L;
       }
       case CHILD_OF_CANCELLED_BRANCH -> {

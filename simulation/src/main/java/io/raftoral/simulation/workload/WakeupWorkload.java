@@ -234,20 +234,18 @@ public final class WakeupWorkload implements EngineWorkload {
   @Override
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     WorkflowType<?, ?> type =
-        WaitingWorkflow.type(
-            effect -> {
-              boolean first = calls.add(List.of(effect.workflowId(), effect.effect()));
-              runtime.sleep(
-                  random.exponential(
-                      effect.effect().equals(WaitingWorkflow.CHARGED) ? 500e6 : 20e6));
-              if (first && effect.effect().equals(WaitingWorkflow.UNRELIABLE)) {
-                throw new ConnectException("refused");
-              }
-              if (effect.effect().equals(WaitingWorkflow.DECLINED)) {
-                throw new Program.Declined();
-              }
-              return 0L;
-            });
+        WaitingWorkflow.type(effect -> {
+          boolean first = calls.add(List.of(effect.workflowId(), effect.effect()));
+          runtime.sleep(
+              random.exponential(effect.effect().equals(WaitingWorkflow.CHARGED) ? 500e6 : 20e6));
+          if (first && effect.effect().equals(WaitingWorkflow.UNRELIABLE)) {
+            throw new ConnectException("refused");
+          }
+          if (effect.effect().equals(WaitingWorkflow.DECLINED)) {
+            throw new Program.Declined();
+          }
+          return 0L;
+        });
     return List.of(type);
   }
 

@@ -184,15 +184,14 @@ final class WorkflowClient {
    */
   void onHandoff(int node, BitSet slots) {
     if (endsAtHandoff && !healed) {
-      later(
-          () ->
-              cluster.onNode(
-                  node,
-                  engine -> {
-                    if (slots.get(engine.requests().ownerSlot(id))) {
-                      ifRunning(activeSender -> activeSender.end(node));
-                    }
-                  }));
+      later(() ->
+          cluster.onNode(
+              node,
+              engine -> {
+                if (slots.get(engine.requests().ownerSlot(id))) {
+                  ifRunning(activeSender -> activeSender.end(node));
+                }
+              }));
     }
   }
 
@@ -286,17 +285,15 @@ final class WorkflowClient {
         shared
             .commands()
             .execute(engine, start)
-            .whenComplete(
-                (answer, refused) ->
-                    later(
-                        () -> {
-                          if (answer instanceof Answer.Started run) {
-                            onStartAccepted(run, node);
-                          } else {
-                            marks.hit(Mark.COMMAND_REFUSED);
-                          }
-                          next(attemptNumber);
-                        }));
+            .whenComplete((answer, refused) ->
+                later(() -> {
+                  if (answer instanceof Answer.Started run) {
+                    onStartAccepted(run, node);
+                  } else {
+                    marks.hit(Mark.COMMAND_REFUSED);
+                  }
+                  next(attemptNumber);
+                }));
   }
 
   /**
@@ -346,58 +343,48 @@ final class WorkflowClient {
         shared
             .commands()
             .execute(engine, new Request.Restart(id, generations.origin().position(), 0, "restart"))
-            .whenComplete(
-                (response, refused) ->
-                    later(
-                        () -> {
-                          if (refused != null) {
-                            marks.hit(Mark.COMMAND_REFUSED);
-                          }
-                          boolean removed =
-                              refused != null && finishedRuns.isRemoved(generations.origin().run());
-                          if (restarting
-                              && (refused == null
-                                  || removed
-                                      && generations.wasRestarted(finishedRuns.newestBegun(id)))) {
-                            marks.hit(Mark.WORKFLOW_RESTARTED);
-                            cluster.traceWorkflow(
-                                0,
-                                id
-                                    + " was restarted from position "
-                                    + generations.origin().position());
-                            Objects.requireNonNull(requests).resume();
-                          }
-                          restarting &= refused != null && !removed;
-                          next(attemptNumber);
-                        }));
+            .whenComplete((response, refused) ->
+                later(() -> {
+                  if (refused != null) {
+                    marks.hit(Mark.COMMAND_REFUSED);
+                  }
+                  boolean removed =
+                      refused != null && finishedRuns.isRemoved(generations.origin().run());
+                  if (restarting
+                      && (refused == null
+                          || removed && generations.wasRestarted(finishedRuns.newestBegun(id)))) {
+                    marks.hit(Mark.WORKFLOW_RESTARTED);
+                    cluster.traceWorkflow(
+                        0, id + " was restarted from position " + generations.origin().position());
+                    Objects.requireNonNull(requests).resume();
+                  }
+                  restarting &= refused != null && !removed;
+                  next(attemptNumber);
+                }));
   }
 
   private void await(WorkflowEngine engine, int node, int attemptNumber) {
     FinishedRunLedger.Ending lastEnding = finishedRuns.newest(id);
     if (lastEnding != null && finishedRuns.isRemoved(lastEnding.end().run())) {
-      later(
-          () -> {
-            onEnded(lastEnding.end(), lastEnding.run(), node);
-            next(attemptNumber);
-          });
+      later(() -> {
+        onEnded(lastEnding.end(), lastEnding.run(), node);
+        next(attemptNumber);
+      });
       return;
     }
     var _ =
         engine
             .waits()
             .awaitEnd(id)
-            .whenComplete(
-                (end, refused) -> {
-                  Finished run =
-                      end == null || ended != null ? null : readFinishedRun(engine, node);
-                  later(
-                      () -> {
-                        if (end != null) {
-                          onEnded(end, run, node);
-                        }
-                        next(attemptNumber);
-                      });
-                });
+            .whenComplete((end, refused) -> {
+              Finished run = end == null || ended != null ? null : readFinishedRun(engine, node);
+              later(() -> {
+                if (end != null) {
+                  onEnded(end, run, node);
+                }
+                next(attemptNumber);
+              });
+            });
   }
 
   /**

@@ -242,13 +242,12 @@ final class WorkflowRequests {
           case END ->
               commands
                   .execute(engine, new Request.Cancel(id, END, "the client wants it", terminates))
-                  .whenComplete(
-                      (response, refusal) -> {
-                        if (refusal == null && terminates) {
-                          recordTermination(engine);
-                        }
-                        onResponse(step, thisAttempt, refusal, null);
-                      });
+                  .whenComplete((response, refusal) -> {
+                    if (refusal == null && terminates) {
+                      recordTermination(engine);
+                    }
+                    onResponse(step, thisAttempt, refusal, null);
+                  });
         };
   }
 

@@ -10,15 +10,14 @@ import org.junit.jupiter.api.Test;
 class BootstrapSimulationTest {
   @Test
   void noScenarioCreatesASecondClusterOrLosesAWrite() {
-    SoftAssertions.assertSoftly(
-        softly -> {
-          for (long seed = 1; seed <= 20; seed++) {
-            softly
-                .assertThat(BootstrapRun.in(new World(seed), Trace.recent()).violation())
-                .as("seed %d", seed)
-                .isNull();
-          }
-        });
+    SoftAssertions.assertSoftly(softly -> {
+      for (long seed = 1; seed <= 20; seed++) {
+        softly
+            .assertThat(BootstrapRun.in(new World(seed), Trace.recent()).violation())
+            .as("seed %d", seed)
+            .isNull();
+      }
+    });
   }
 
   @Test

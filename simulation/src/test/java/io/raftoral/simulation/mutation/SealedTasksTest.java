@@ -70,17 +70,16 @@ class SealedTasksTest {
           VirtualCluster.of(1)
               .register(type)
               .valueCodec(codec)
-              .worker(
-                  worker ->
-                      worker.handle(
-                          TASK,
-                          (input, effect) -> {
-                            if (effect.attempt() == 1) {
-                              effect.progress().report("progress");
-                              throw new IOException("failure");
-                            }
-                            return "result";
-                          }))
+              .worker(worker ->
+                  worker.handle(
+                      TASK,
+                      (input, effect) -> {
+                        if (effect.attempt() == 1) {
+                          effect.progress().report("progress");
+                          throw new IOException("failure");
+                        }
+                        return "result";
+                      }))
               .open()) {
         var _ = cluster.start(type, "w", "").result();
       }

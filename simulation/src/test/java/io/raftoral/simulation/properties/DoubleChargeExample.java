@@ -53,10 +53,9 @@ class DoubleChargeExample {
     VirtualCluster.of(3)
         .register(Checkout.class, bank)
         .faults(faults)
-        .run(
-            cluster -> {
-              cluster.start(Checkout::run, "order-42", 1999).result();
-              assertThat(bank.charges).hasSize(1);
-            });
+        .run(cluster -> {
+          cluster.start(Checkout::run, "order-42", 1999).result();
+          assertThat(bank.charges).hasSize(1);
+        });
   }
 }

@@ -42,16 +42,14 @@ class FailoverProperties {
                 Plans.duration(),
                 Arbitraries.of(Fault.DiskPoint.values()),
                 Arbitraries.integers().between(1, 10))
-            .as(
-                (at, who, ms, point, countdown) ->
-                    List.of(new Fault.CrashAtDisk(at, who, ms, point, countdown)));
+            .as((at, who, ms, point, countdown) ->
+                List.of(new Fault.CrashAtDisk(at, who, ms, point, countdown)));
     Arbitrary<List<Fault>> atAStep =
         Plans.trigger()
-            .filter(
-                faults ->
-                    faults.getFirst() instanceof Fault.Trigger trigger
-                        && (trigger.reaction() == Fault.Reaction.KILL
-                            || trigger.reaction() == Fault.Reaction.POWER_CUT));
+            .filter(faults ->
+                faults.getFirst() instanceof Fault.Trigger trigger
+                    && (trigger.reaction() == Fault.Reaction.KILL
+                        || trigger.reaction() == Fault.Reaction.POWER_CUT));
     return Plans.of(
         Arbitraries.oneOf(
             Plans.leaderCrashDuringWrites(), atAStep, Plans.crash(), atTheDisk, powerCut));

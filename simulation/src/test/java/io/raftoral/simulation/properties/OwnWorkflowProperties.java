@@ -56,11 +56,10 @@ class OwnWorkflowProperties {
     VirtualCluster.of(3)
         .register(Checkout.class, bank)
         .faults(faults.with("outage"))
-        .run(
-            cluster -> {
-              cluster.start(Checkout::run, "order-42", 1999).result();
-              assertThat(bank.charges).hasSize(1);
-            });
+        .run(cluster -> {
+          cluster.start(Checkout::run, "order-42", 1999).result();
+          assertThat(bank.charges).hasSize(1);
+        });
   }
 
   @Example

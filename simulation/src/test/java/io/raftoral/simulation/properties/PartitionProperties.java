@@ -56,17 +56,15 @@ class PartitionProperties {
                 Arbitraries.of(Fault.Cut.values()),
                 Plans.target(),
                 Arbitraries.of(0, 50, 200))
-            .as(
-                (at, ms, shape, who, flapMs) ->
-                    List.of(new Fault.Partition(at, ms, shape, who, flapMs)));
+            .as((at, ms, shape, who, flapMs) ->
+                List.of(new Fault.Partition(at, ms, shape, who, flapMs)));
     Arbitrary<Double> share = Arbitraries.doubles().between(0, 0.4).ofScale(2);
     Arbitrary<List<Fault>> quality =
         Combinators.combine(Plans.time(), Plans.duration(), share, share, share, Plans.writes())
-            .as(
-                (at, ms, loss, duplicate, reorder, writes) ->
-                    List.of(
-                        new Fault.Links(at, ms, loss, duplicate, reorder, 0, 10),
-                        new Fault.Rush(at + 1, Target.LEADER, writes)));
+            .as((at, ms, loss, duplicate, reorder, writes) ->
+                List.of(
+                    new Fault.Links(at, ms, loss, duplicate, reorder, 0, 10),
+                    new Fault.Rush(at + 1, Target.LEADER, writes)));
     return Plans.of(
         Arbitraries.oneOf(
             cut, quality, Plans.partitionLeader(), Plans.messageFaults(), Plans.trigger()));

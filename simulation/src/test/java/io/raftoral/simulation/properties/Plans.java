@@ -39,12 +39,11 @@ final class Plans {
             Arbitraries.of(3, 5),
             knobs(),
             episode.list().ofMinSize(1).ofMaxSize(MAX_EPISODES))
-        .as(
-            (seed, nodes, knobs, episodes) ->
-                SimPlan.calm(seed, nodes, FAULT_MS)
-                    .withKnobs(knobs)
-                    .withWorkload(new Workload(3, 200, 20, 2, 40, 0, 0, 0))
-                    .withFaults(episodes.stream().flatMap(List::stream).toList()));
+        .as((seed, nodes, knobs, episodes) ->
+            SimPlan.calm(seed, nodes, FAULT_MS)
+                .withKnobs(knobs)
+                .withWorkload(new Workload(3, 200, 20, 2, 40, 0, 0, 0))
+                .withFaults(episodes.stream().flatMap(List::stream).toList()));
   }
 
   /**
@@ -70,27 +69,26 @@ final class Plans {
             booleans,
             Arbitraries.of(1_000, 20),
             Arbitraries.of(16 * 1024L, 256L))
-        .as(
-            (preVote, checkQuorum, lease, ordered, snapshotEntries, appendBytes) ->
-                new Knobs(
-                    5,
-                    20,
-                    4,
-                    preVote,
-                    checkQuorum || lease,
-                    lease,
-                    false,
-                    200,
-                    300,
-                    0,
-                    ordered,
-                    20,
-                    500,
-                    snapshotEntries,
-                    64,
-                    appendBytes,
-                    20,
-                    1));
+        .as((preVote, checkQuorum, lease, ordered, snapshotEntries, appendBytes) ->
+            new Knobs(
+                5,
+                20,
+                4,
+                preVote,
+                checkQuorum || lease,
+                lease,
+                false,
+                200,
+                300,
+                0,
+                ordered,
+                20,
+                500,
+                snapshotEntries,
+                64,
+                appendBytes,
+                20,
+                1));
   }
 
   /**
@@ -145,11 +143,10 @@ final class Plans {
   static Arbitrary<List<Fault>> partitionLeader() {
     return Combinators.combine(
             time(), duration(), Arbitraries.of(Fault.Cut.ISOLATE, Fault.Cut.HALVES), writes())
-        .as(
-            (at, ms, cut, writes) ->
-                List.of(
-                    new Fault.Partition(at, ms, cut, Target.LEADER, 0),
-                    new Fault.Rush(at + 1, Target.LEADER, writes)));
+        .as((at, ms, cut, writes) ->
+            List.of(
+                new Fault.Partition(at, ms, cut, Target.LEADER, 0),
+                new Fault.Rush(at + 1, Target.LEADER, writes)));
   }
 
   /** The leader crashes or loses power during a burst of writes. */
@@ -160,11 +157,10 @@ final class Plans {
             Arbitraries.of(true, false),
             writes(),
             Arbitraries.longs().between(0, 4))
-        .as(
-            (at, ms, power, writes, after) ->
-                List.of(
-                    new Fault.Rush(at, Target.LEADER, writes),
-                    new Fault.Crash(at + after, Target.LEADER, ms, power)));
+        .as((at, ms, power, writes, after) ->
+            List.of(
+                new Fault.Rush(at, Target.LEADER, writes),
+                new Fault.Crash(at + after, Target.LEADER, ms, power)));
   }
 
   /** A fault hits each node that takes a certain protocol step. */
@@ -174,11 +170,10 @@ final class Plans {
             duration(),
             Arbitraries.of(Fault.Moment.class),
             Arbitraries.of(Fault.Reaction.class))
-        .as(
-            (at, ms, moment, reaction) ->
-                List.of(
-                    new Fault.Trigger(at, ms, moment, reaction, 3),
-                    new Fault.Transfer(at + 1, Target.LONGEST_LOG)));
+        .as((at, ms, moment, reaction) ->
+            List.of(
+                new Fault.Trigger(at, ms, moment, reaction, 3),
+                new Fault.Transfer(at + 1, Target.LONGEST_LOG)));
   }
 
   /**
@@ -193,9 +188,8 @@ final class Plans {
                 duration(),
                 Arbitraries.of(Fault.Traffic.class),
                 Arbitraries.of(0L, 2 * ELECTION_TIMEOUT_MS))
-            .as(
-                (at, node, ms, traffic, delayMs) ->
-                    List.<Fault>of(new Fault.Filter(at, node, ms, traffic, 1, delayMs))),
+            .as((at, node, ms, traffic, delayMs) ->
+                List.<Fault>of(new Fault.Filter(at, node, ms, traffic, 1, delayMs))),
         Combinators.combine(time(), duration())
             .as((at, ms) -> List.<Fault>of(new Fault.Replay(at, ms, 0.3))),
         Combinators.combine(time(), duration())

@@ -72,18 +72,16 @@ class SlowNodeProperties {
                 Arbitraries.integers().between(1, 3).map(Target::node),
                 Arbitraries.longs().between(11_000, 15_000),
                 Arbitraries.longs().between(40, 200))
-            .flatAs(
-                (node, forMs, ms) ->
-                    Arbitraries.<Fault>of(
-                        new Fault.LinksSlow(SICK_FROM_MS, node, forMs, ms),
-                        new Fault.DiskSlow(SICK_FROM_MS, node, forMs, forMs),
-                        new Fault.EffectsFail(SICK_FROM_MS, node, forMs, ms)));
+            .flatAs((node, forMs, ms) ->
+                Arbitraries.<Fault>of(
+                    new Fault.LinksSlow(SICK_FROM_MS, node, forMs, ms),
+                    new Fault.DiskSlow(SICK_FROM_MS, node, forMs, forMs),
+                    new Fault.EffectsFail(SICK_FROM_MS, node, forMs, ms)));
     return Combinators.combine(Arbitraries.longs().between(1, 1_000_000), fault)
-        .as(
-            (seed, sickness) ->
-                PlanGenerator.generate(seed, SimPlan.Profile.SLOW, 3)
-                    .withFaults(List.of(sickness))
-                    .withTimes(130_000, 15_000));
+        .as((seed, sickness) ->
+            PlanGenerator.generate(seed, SimPlan.Profile.SLOW, 3)
+                .withFaults(List.of(sickness))
+                .withTimes(130_000, 15_000));
   }
 
   @Provide
@@ -91,14 +89,12 @@ class SlowNodeProperties {
     // The load stays within the plans' small replication windows.
     return Plans.of(
             Combinators.combine(Plans.target(), Arbitraries.longs().between(80, 300))
-                .as(
-                    (node, syncMs) ->
-                        List.of(new Fault.DiskSlow(SLOW_FROM_MS, node, SLOW_FOR_MS, syncMs))))
+                .as((node, syncMs) ->
+                    List.of(new Fault.DiskSlow(SLOW_FROM_MS, node, SLOW_FOR_MS, syncMs))))
         .filter(plan -> plan.knobs().ordered())
-        .map(
-            plan ->
-                plan.withFaults(plan.faults().subList(0, 1))
-                    .withWorkload(new SimPlan.Workload(1, 200, 70, 2, 40, 0, 0, 0)));
+        .map(plan ->
+            plan.withFaults(plan.faults().subList(0, 1))
+                .withWorkload(new SimPlan.Workload(1, 200, 70, 2, 40, 0, 0, 0)));
   }
 
   @Provide
@@ -127,18 +123,17 @@ class SlowNodeProperties {
             Plans.writes(),
             changes,
             Arbitraries.of(false, true))
-        .as(
-            (at, node, ms, writes, change, allNodes) -> {
-              List<Fault> faults = new ArrayList<>();
-              faults.add(new Fault.DiskSlow(at - ms, node, 2 * ms, 2 * ms / 3));
-              faults.add(new Fault.Rush(at - ms / 2, Target.LEADER, writes));
-              if (!change.isEmpty()) {
-                faults.add(new Fault.Membership(at - ms / 3, change, Fault.Passage.JOINT));
-              }
-              faults.add(
-                  allNodes ? new Fault.PowerCut(at, ms) : new Fault.Crash(at, node, ms / 2, true));
-              return faults;
-            });
+        .as((at, node, ms, writes, change, allNodes) -> {
+          List<Fault> faults = new ArrayList<>();
+          faults.add(new Fault.DiskSlow(at - ms, node, 2 * ms, 2 * ms / 3));
+          faults.add(new Fault.Rush(at - ms / 2, Target.LEADER, writes));
+          if (!change.isEmpty()) {
+            faults.add(new Fault.Membership(at - ms / 3, change, Fault.Passage.JOINT));
+          }
+          faults.add(
+              allNodes ? new Fault.PowerCut(at, ms) : new Fault.Crash(at, node, ms / 2, true));
+          return faults;
+        });
   }
 
   /** Times one entry after another while the fault lasts. */

@@ -216,10 +216,9 @@ class StateProperties {
       reference = new StateReplica(stepBytes);
       followers =
           IntStream.of(2, 12, 150)
-              .mapToObj(
-                  mean ->
-                      new Follower(
-                          new StateReplica(stepBytes), mean, new ArrayList<>(), new ArrayList<>()))
+              .mapToObj(mean ->
+                  new Follower(
+                      new StateReplica(stepBytes), mean, new ArrayList<>(), new ArrayList<>()))
               .toList();
     }
 

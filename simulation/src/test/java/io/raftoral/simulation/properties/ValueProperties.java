@@ -177,12 +177,11 @@ class ValueProperties {
         inner.map(kind -> of(List.class, lists(kind), kind.type())),
         inner.map(kind -> of(Set.class, lists(kind).map(HashSet::new), kind.type())),
         inner.map(kind -> of(Map.class, maps(kind), String.class, kind.type())),
-        inner.map(
-            kind ->
-                of(
-                    Box.class,
-                    Combinators.combine(kind.values(), lists(kind)).as(Box::new),
-                    kind.type())));
+        inner.map(kind ->
+            of(
+                Box.class,
+                Combinators.combine(kind.values(), lists(kind)).as(Box::new),
+                kind.type())));
   }
 
   private static Arbitrary<List<Object>> lists(Kind kind) {
@@ -192,14 +191,13 @@ class ValueProperties {
   private static Arbitrary<Map<String, Object>> maps(Kind kind) {
     return Combinators.combine(
             KEYS.list().ofSize(2).uniqueElements(), kind.values().list().ofSize(2))
-        .as(
-            (keys, values) -> {
-              Map<String, Object> map = new LinkedHashMap<>();
-              for (int i = 0; i < keys.size(); i++) {
-                map.put(keys.get(i), values.get(i));
-              }
-              return map;
-            });
+        .as((keys, values) -> {
+          Map<String, Object> map = new LinkedHashMap<>();
+          for (int i = 0; i < keys.size(); i++) {
+            map.put(keys.get(i), values.get(i));
+          }
+          return map;
+        });
   }
 
   /** Arbitrary Unicode strings, and malformed ones with unpaired surrogates. */

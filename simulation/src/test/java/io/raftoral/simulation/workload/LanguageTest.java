@@ -141,10 +141,9 @@ class LanguageTest {
   void randomProgramsCoverTheWorkflowApi() {
     Set<String> missing = api();
     missing.removeAll(calledMethods());
-    missing.removeIf(
-        method ->
-            EXCLUDED.containsKey(method)
-                || EXCLUDED.containsKey(method.substring(0, method.indexOf('.'))));
+    missing.removeIf(method ->
+        EXCLUDED.containsKey(method)
+            || EXCLUDED.containsKey(method.substring(0, method.indexOf('.'))));
     assertThat(missing).as("add them to Program and ProgramRun, or say why not").isEmpty();
   }
 
@@ -154,11 +153,10 @@ class LanguageTest {
     api.removeAll(calledMethods());
     assertThat(
             api.stream()
-                .map(
-                    method ->
-                        EXCLUDED.containsKey(method)
-                            ? method
-                            : method.substring(0, method.indexOf('.'))))
+                .map(method ->
+                    EXCLUDED.containsKey(method)
+                        ? method
+                        : method.substring(0, method.indexOf('.'))))
         .containsAll(EXCLUDED.keySet());
   }
 }

@@ -407,14 +407,13 @@ final class RocksTable implements Table {
           Thread.ofPlatform()
               .daemon()
               .name("raftoral-compaction")
-              .start(
-                  () -> {
-                    try {
-                      db.compactRange(handle(family), null, null, options);
-                    } catch (RocksDBException e) {
-                      failure.set(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  db.compactRange(handle(family), null, null, options);
+                } catch (RocksDBException e) {
+                  failure.set(e);
+                }
+              });
       try {
         while (compaction.isAlive() && !lock.hasQueuedThreads() && !mustStop.getAsBoolean()) {
           LockSupport.parkNanos(CANCEL_CHECK_NANOS);

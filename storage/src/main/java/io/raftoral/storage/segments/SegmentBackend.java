@@ -200,19 +200,18 @@ public final class SegmentBackend implements LogBackend {
 
   private void keepSpareFiles() {
     if (files.spareFiles() < spareFiles) {
-      mover.execute(
-          () -> {
-            try {
-              // Free an extra half of the spare count, to avoid running for every segment. This
-              // never includes the newest full segment, whose content may not be indexed yet.
-              int missingSpares = spareFiles - files.spareFiles();
-              if (missingSpares > 0) {
-                free(missingSpares + spareFiles / 2);
-              }
-            } catch (IOException | RuntimeException | Error e) {
-              files.fail(e);
-            }
-          });
+      mover.execute(() -> {
+        try {
+          // Free an extra half of the spare count, to avoid running for every segment. This
+          // never includes the newest full segment, whose content may not be indexed yet.
+          int missingSpares = spareFiles - files.spareFiles();
+          if (missingSpares > 0) {
+            free(missingSpares + spareFiles / 2);
+          }
+        } catch (IOException | RuntimeException | Error e) {
+          files.fail(e);
+        }
+      });
     }
   }
 

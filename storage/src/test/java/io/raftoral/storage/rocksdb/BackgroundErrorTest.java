@@ -48,10 +48,9 @@ class BackgroundErrorTest {
 
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> table.append(batch))
-                      .hasMessageContaining("background flush"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> table.append(batch))
+                  .hasMessageContaining("background flush"));
       assertThatThrownBy(store::flush)
           .isInstanceOf(StorageException.class)
           .hasMessageContaining(directory.toString());

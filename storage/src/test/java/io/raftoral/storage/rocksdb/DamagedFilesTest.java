@@ -349,9 +349,8 @@ class DamagedFilesTest {
     store.abandon();
     List<Path> valueFiles =
         files(original).stream()
-            .filter(
-                file ->
-                    kindOf(file).equals("blob") && needed.contains(file.getFileName().toString()))
+            .filter(file ->
+                kindOf(file).equals("blob") && needed.contains(file.getFileName().toString()))
             .toList();
     assertThat(valueFiles).isNotEmpty();
     for (Path file : valueFiles) {

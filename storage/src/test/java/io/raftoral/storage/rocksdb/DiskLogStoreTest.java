@@ -255,13 +255,12 @@ class DiskLogStoreTest {
         }
         CountDownLatch reading = new CountDownLatch(1);
         Future<?> reader =
-            readers.submit(
-                () -> {
-                  while (true) {
-                    assertThat(log.entries(1, 501, Long.MAX_VALUE)).hasSize(500);
-                    reading.countDown();
-                  }
-                });
+            readers.submit(() -> {
+              while (true) {
+                assertThat(log.entries(1, 501, Long.MAX_VALUE)).hasSize(500);
+                reading.countDown();
+              }
+            });
         reading.await();
         opened.abandon();
         assertThatThrownBy(reader::get)
@@ -278,10 +277,9 @@ class DiskLogStoreTest {
   @Test
   void aSecondStoreOnTheSameDirectoryIsRefused() {
     open();
-    assertThatThrownBy(
-            () ->
-                DiskLogStore.open(
-                    temporary.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS))
+    assertThatThrownBy(() ->
+            DiskLogStore.open(
+                temporary.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS))
         .isInstanceOfSatisfying(
             StorageException.class,
             e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));

@@ -240,14 +240,13 @@ class InspectorTest {
         .close();
     RocksStateStore.open(directory.resolve("state")).close();
     int[] attempts = new int[1];
-    assertThatThrownBy(
-            () ->
-                Inspector.inspect(
-                    directory,
-                    inspector -> {
-                      attempts[0]++;
-                      throw new StorageException(StorageException.Kind.DAMAGED, "damaged");
-                    }))
+    assertThatThrownBy(() ->
+            Inspector.inspect(
+                directory,
+                inspector -> {
+                  attempts[0]++;
+                  throw new StorageException(StorageException.Kind.DAMAGED, "damaged");
+                }))
         .hasMessage("damaged");
     assertThat(attempts[0]).isEqualTo(2);
   }

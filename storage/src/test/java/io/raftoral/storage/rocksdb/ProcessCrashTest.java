@@ -64,33 +64,32 @@ class ProcessCrashTest {
     try (ExecutorService writers = Executors.newFixedThreadPool(WRITERS)) {
       List<Callable<Void>> work = new ArrayList<>();
       for (int writer = 0; writer < WRITERS; writer++) {
-        work.add(
-            () -> {
-              for (int i = nextDirectory.getAndIncrement();
-                  i < directories;
-                  i = nextDirectory.getAndIncrement()) {
-                List<LogLayout> layouts = LAYOUTS.get(i % LAYOUTS.size());
-                CrashSequence sequence =
-                    new CrashSequence(
-                        processes,
-                        temporary.resolve("data" + i),
-                        SEED + i,
-                        layouts,
-                        CrashSequence.CrashMethod.KILL);
-                for (int kill = 1;
-                    kill <= Math.min(KILLS_PER_DIRECTORY, KILLS - i * KILLS_PER_DIRECTORY);
-                    kill++) {
-                  sequence.crashAndVerify(kill);
-                  if (killed.incrementAndGet() % 500 == 0) {
-                    System.out.println(killed.get() + " of " + KILLS + " kills");
-                  }
-                }
-                survived.add(sequence.survived());
-                unacknowledged.add(sequence.recoveredUnacknowledged());
-                sequence.remove();
+        work.add(() -> {
+          for (int i = nextDirectory.getAndIncrement();
+              i < directories;
+              i = nextDirectory.getAndIncrement()) {
+            List<LogLayout> layouts = LAYOUTS.get(i % LAYOUTS.size());
+            CrashSequence sequence =
+                new CrashSequence(
+                    processes,
+                    temporary.resolve("data" + i),
+                    SEED + i,
+                    layouts,
+                    CrashSequence.CrashMethod.KILL);
+            for (int kill = 1;
+                kill <= Math.min(KILLS_PER_DIRECTORY, KILLS - i * KILLS_PER_DIRECTORY);
+                kill++) {
+              sequence.crashAndVerify(kill);
+              if (killed.incrementAndGet() % 500 == 0) {
+                System.out.println(killed.get() + " of " + KILLS + " kills");
               }
-              return null;
-            });
+            }
+            survived.add(sequence.survived());
+            unacknowledged.add(sequence.recoveredUnacknowledged());
+            sequence.remove();
+          }
+          return null;
+        });
       }
       for (Future<Void> writer : writers.invokeAll(work)) {
         writer.get();
@@ -120,10 +119,9 @@ class ProcessCrashTest {
               StorageException.class,
               e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED))
           .hasMessageContaining("another process");
-      assertThatThrownBy(
-              () ->
-                  DiskLogStore.open(
-                      directory.resolve("log"), LogLayout.SEGMENTS, CrashWriter.LOG_OPTIONS))
+      assertThatThrownBy(() ->
+              DiskLogStore.open(
+                  directory.resolve("log"), LogLayout.SEGMENTS, CrashWriter.LOG_OPTIONS))
           .isInstanceOfSatisfying(
               StorageException.class,
               e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));

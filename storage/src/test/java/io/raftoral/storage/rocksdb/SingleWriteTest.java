@@ -118,23 +118,22 @@ class SingleWriteTest {
         List.of(1L),
         (driver, group) -> {
           CountDownLatch appended = new CountDownLatch(20);
-          await(
-              () -> {
-                LentThread.current().lend();
-                group.propose(
-                    new byte[1],
-                    new ProposalListener() {
-                      @Override
-                      public void appended(long term, long index) {
-                        appended.countDown();
-                      }
+          await(() -> {
+            LentThread.current().lend();
+            group.propose(
+                new byte[1],
+                new ProposalListener() {
+                  @Override
+                  public void appended(long term, long index) {
+                    appended.countDown();
+                  }
 
-                      @Override
-                      public void refused(Reason reason, long leader) {}
-                    });
-                LentThread.current().giveBack();
-                return appended.getCount() == 0;
-              });
+                  @Override
+                  public void refused(Reason reason, long leader) {}
+                });
+            LentThread.current().giveBack();
+            return appended.getCount() == 0;
+          });
           assertThat(syncingThreadNames).containsExactly("raftoral-log");
         });
   }

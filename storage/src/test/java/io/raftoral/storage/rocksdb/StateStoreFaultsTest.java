@@ -77,14 +77,12 @@ class StateStoreFaultsTest {
       List<Future<?>> results = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
         results.add(
-            readers.submit(
-                () -> {
-                  while (true) {
-                    store.scan(
-                        new byte[0], new byte[] {'z'}, (key, value) -> store.get(key) != null);
-                    reading.countDown();
-                  }
-                }));
+            readers.submit(() -> {
+              while (true) {
+                store.scan(new byte[0], new byte[] {'z'}, (key, value) -> store.get(key) != null);
+                reading.countDown();
+              }
+            }));
       }
       reading.await();
       store.abandon();
@@ -103,15 +101,14 @@ class StateStoreFaultsTest {
   void cannotBeClosedFromWithinAScan() {
     RocksStateStore store = RocksStateStore.open(temporary.resolve("state"));
     put(store, "a", new byte[1]);
-    assertThatThrownBy(
-            () ->
-                store.scan(
-                    new byte[0],
-                    new byte[] {'z'},
-                    (key, value) -> {
-                      store.abandon();
-                      return true;
-                    }))
+    assertThatThrownBy(() ->
+            store.scan(
+                new byte[0],
+                new byte[] {'z'},
+                (key, value) -> {
+                  store.abandon();
+                  return true;
+                }))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("during iteration");
     store.abandon();

@@ -131,12 +131,11 @@ final class Demo {
     List<String> probes = awaitFailover(client);
     observer
         .failoverNanos()
-        .ifPresent(
-            nanos ->
-                timeline.event(
-                    "its workflows resumed on other nodes, "
-                        + nanos / 1_000_000
-                        + " ms after the kill"));
+        .ifPresent(nanos ->
+            timeline.event(
+                "its workflows resumed on other nodes, "
+                    + nanos / 1_000_000
+                    + " ms after the kill"));
 
     long restartAfterCheckpoints =
         kill.afterCheckpoints() + (expectedCheckpoints - kill.afterCheckpoints()) / 3;

@@ -206,11 +206,10 @@ final class DemoObserver {
   }
 
   private void end(String node, long term, boolean byKill) {
-    periods.replaceAll(
-        period ->
-            period.open() && period.node().equals(node) && period.term() == term
-                ? period.endedAt(System.nanoTime(), byKill)
-                : period);
+    periods.replaceAll(period ->
+        period.open() && period.node().equals(node) && period.term() == term
+            ? period.endedAt(System.nanoTime(), byKill)
+            : period);
   }
 
   /** Counted down with the checkpoint after which the leader has to be killed. */

@@ -73,16 +73,15 @@ final class LostCheckpoints {
     List<String> missing = new ArrayList<>();
     // Only the tail of a long journal is returned. Earlier positions are checked by its length.
     long firstShown = journal.isEmpty() ? Long.MAX_VALUE : journal.firstKey();
-    positions.forEach(
-        (position, term) -> {
-          if (position >= firstShown
-              ? !term.equals(journal.get(position))
-              : position > run.summary().checkpoints()) {
-            missing.add(
-                "checkpoint %d of %s was committed in term %d and is lost"
-                    .formatted(position, run.summary().workflowId(), term));
-          }
-        });
+    positions.forEach((position, term) -> {
+      if (position >= firstShown
+          ? !term.equals(journal.get(position))
+          : position > run.summary().checkpoints()) {
+        missing.add(
+            "checkpoint %d of %s was committed in term %d and is lost"
+                .formatted(position, run.summary().workflowId(), term));
+      }
+    });
     return missing;
   }
 }

@@ -57,12 +57,11 @@ final class OrderSubmitter implements AutoCloseable {
       Order order = orders.get(i);
       Future<?> start = starts.get(i);
       tasks.add(
-          threads.submit(
-              () -> {
-                start.get();
-                awaitEnd(order);
-                return null;
-              }));
+          threads.submit(() -> {
+            start.get();
+            awaitEnd(order);
+            return null;
+          }));
     }
     return tasks;
   }

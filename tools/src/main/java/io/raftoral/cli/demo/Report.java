@@ -172,13 +172,10 @@ final class Report {
     String leaderPeriods =
         evidence.periods().stream()
             .filter(period -> period.node().equals(node))
-            .map(
-                period ->
-                    seconds(period.from() - evidence.startedAt())
-                        + " to "
-                        + (period.open()
-                            ? "the end"
-                            : seconds(period.until() - evidence.startedAt())))
+            .map(period ->
+                seconds(period.from() - evidence.startedAt())
+                    + " to "
+                    + (period.open() ? "the end" : seconds(period.until() - evidence.startedAt())))
             .collect(Collectors.joining(", "));
     return leaderPeriods.isEmpty() ? "-" : leaderPeriods;
   }
@@ -194,19 +191,18 @@ final class Report {
         evidence.failoverNanos().isPresent());
     evidence
         .restart()
-        .ifPresent(
-            restart -> {
-              printSummaryLine(
-                  "restart",
-                  "%s recovered its log up to index %d and its state up to %d"
-                      .formatted(evidence.kill().node(), restart.logIndex(), restart.stateIndex()),
-                  true);
-              printSummaryLine(
-                  "",
-                  "replayed the rest of the log, and caught up to index %d in %d ms"
-                      .formatted(restart.caughtUpIndex(), restart.catchUpNanos() / 1_000_000),
-                  true);
-            });
+        .ifPresent(restart -> {
+          printSummaryLine(
+              "restart",
+              "%s recovered its log up to index %d and its state up to %d"
+                  .formatted(evidence.kill().node(), restart.logIndex(), restart.stateIndex()),
+              true);
+          printSummaryLine(
+              "",
+              "replayed the rest of the log, and caught up to index %d in %d ms"
+                  .formatted(restart.caughtUpIndex(), restart.catchUpNanos() / 1_000_000),
+              true);
+        });
     printSummaryLine(
         "checkpoints",
         "%d committed; %d of them before the kill, %s"

@@ -177,13 +177,8 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     }
     return Optional.of(
         statuses.stream()
-            .map(
-                status ->
-                    status.node()
-                        + " has "
-                        + shortDigest(status)
-                        + " at index "
-                        + status.digestIndex())
+            .map(status ->
+                status.node() + " has " + shortDigest(status) + " at index " + status.digestIndex())
             .collect(Collectors.joining(", ", "the replicated states differ: ", "")));
   }
 

@@ -62,10 +62,8 @@ final class Relay implements AutoCloseable {
       node.setTcpNoDelay(true);
       Thread.ofVirtual()
           .name("relay")
-          .start(
-              () ->
-                  forward(
-                      node, caller, () -> partitions.awaitLink(name, greeting.caller(), false)));
+          .start(() ->
+              forward(node, caller, () -> partitions.awaitLink(name, greeting.caller(), false)));
       greeting.writeTo(node.getOutputStream());
       forward(caller, node, () -> partitions.awaitLink(greeting.caller(), name, true));
     } catch (IOException e) {

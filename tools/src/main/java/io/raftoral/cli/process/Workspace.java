@@ -22,11 +22,8 @@ public final class Workspace implements AutoCloseable {
     this.directory = directory;
     this.temporary = temporary;
     shutdownHook =
-        new Thread(
-            () ->
-                screen
-                    .err()
-                    .println("raftoral: interrupted; the nodes' data is left in " + directory));
+        new Thread(() ->
+            screen.err().println("raftoral: interrupted; the nodes' data is left in " + directory));
     Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 

@@ -131,14 +131,13 @@ record Reconciliation(
         late += call.term() < highest ? 1 : 0;
         highest = Math.max(highest, call.term());
       }
-      nodes.forEach(
-          (token, users) -> {
-            if (users.size() > 1) {
-              fault(
-                  workflow,
-                  "the nodes " + users + " ran its effects with the same fencing token, " + token);
-            }
-          });
+      nodes.forEach((token, users) -> {
+        if (users.size() > 1) {
+          fault(
+              workflow,
+              "the nodes " + users + " ran its effects with the same fencing token, " + token);
+        }
+      });
       takenOver += callsByArrival.stream().map(ServiceCall::node).distinct().count() > 1 ? 1 : 0;
     }
 

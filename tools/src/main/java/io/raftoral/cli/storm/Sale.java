@@ -160,11 +160,10 @@ final class Sale {
 
   private void put(RaftoralClient client, String queue, QueueLimits limits)
       throws InterruptedException {
-    retries.call(
-        () -> {
-          client.queues().put(queue, limits);
-          return true;
-        });
+    retries.call(() -> {
+      client.queues().put(queue, limits);
+      return true;
+    });
   }
 
   private QueueDescription queue(RaftoralClient client, String name) throws InterruptedException {
@@ -223,16 +222,15 @@ final class Sale {
       if (orders.waiting() + orders.running() == 0) {
         return;
       }
-      events.progress(
-          () ->
-              orders.waiting()
-                  + " orders queued, "
-                  + orders.running()
-                  + " running, "
-                  + service.count()
-                  + " payments, "
-                  + retries.retryCount()
-                  + " requests retried");
+      events.progress(() ->
+          orders.waiting()
+              + " orders queued, "
+              + orders.running()
+              + " running, "
+              + service.count()
+              + " payments, "
+              + retries.retryCount()
+              + " requests retried");
       Thread.sleep(POLL_MS);
     }
   }

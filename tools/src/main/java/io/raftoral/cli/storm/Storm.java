@@ -143,15 +143,14 @@ final class Storm {
     Thread.ofPlatform()
         .daemon()
         .name(name)
-        .start(
-            () -> {
-              try {
-                injector.run();
-                end.complete(null);
-              } catch (IOException | InterruptedException | RuntimeException e) {
-                end.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            injector.run();
+            end.complete(null);
+          } catch (IOException | InterruptedException | RuntimeException e) {
+            end.completeExceptionally(e);
+          }
+        });
     return end;
   }
 

@@ -101,11 +101,10 @@ final class StormWorkload {
     for (int number = 1; number <= request.signals(); number++) {
       String json = Integer.toString(number);
       for (int times = 0; times < 2; times++) {
-        retries.call(
-            () -> {
-              client.signal(id, Errand.SIGNAL, "signal " + json, json);
-              return true;
-            });
+        retries.call(() -> {
+          client.signal(id, Errand.SIGNAL, "signal " + json, json);
+          return true;
+        });
       }
     }
     ClientReport report = report(id);

@@ -146,24 +146,22 @@ class QueueCommandsTest {
         "calls");
     run("workflow", "terminate", "first");
     await()
-        .until(
-            () ->
-                json("queue", "describe", "calls")
-                    .path("places")
-                    .path(0)
-                    .path("key")
-                    .stringValue("")
-                    .equals("mia"));
+        .until(() ->
+            json("queue", "describe", "calls")
+                .path("places")
+                .path(0)
+                .path("key")
+                .stringValue("")
+                .equals("mia"));
 
     run(start);
     assertThat(run("queue", "purge", "calls")).isEqualTo("calls is purged\n");
     await()
-        .until(
-            () ->
-                json("workflow", "describe", "third")
-                    .path("status")
-                    .stringValue("")
-                    .equals("TERMINATED"));
+        .until(() ->
+            json("workflow", "describe", "third")
+                .path("status")
+                .stringValue("")
+                .equals("TERMINATED"));
   }
 
   @Test

@@ -214,12 +214,11 @@ class ScheduleCommandsTest {
 
     await()
         .atMost(Duration.ofSeconds(50))
-        .until(
-            () ->
-                json("schedule", "describe", "slow")
-                    .at("/ended/0/status")
-                    .asString("")
-                    .equals("TIMED_OUT"));
+        .until(() ->
+            json("schedule", "describe", "slow")
+                .at("/ended/0/status")
+                .asString("")
+                .equals("TIMED_OUT"));
     assertThat(json("schedule", "describe", "slow").path("runTimeoutMs").intValue()).isEqualTo(50);
     assertThat(run("schedule", "describe", "slow")).contains("timeout   50ms");
   }

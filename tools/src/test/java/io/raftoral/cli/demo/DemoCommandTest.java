@@ -79,36 +79,32 @@ class DemoCommandTest {
     CommandLine command =
         new CommandLine(new DemoCommand(screen, Channels.newInputStream(keyboard.source())));
     FutureTask<Integer> demo =
-        new FutureTask<>(
-            () ->
-                command.execute(
-                    "--orders=" + orders,
-                    "--data=" + directory.resolve("data"),
-                    "--console=" + address));
+        new FutureTask<>(() ->
+            command.execute(
+                "--orders=" + orders,
+                "--data=" + directory.resolve("data"),
+                "--console=" + address));
     Thread.ofPlatform().daemon().start(demo);
     try {
       eventually(() -> assertThat(out.toString()).contains("demo: ok", "press Enter to end"));
       eventually(
           () -> assertThat(out.toString().lines()).anyMatch(line -> line.endsWith("is killed")));
       eventually(() -> assertThat(get(address, "cluster")).containsOnlyOnce("\"reachable\":false"));
-      eventually(
-          () ->
-              assertThat(get(address, "runs?status=FAILED"))
-                  .contains("\"order-3\"", "payment declined"));
-      eventually(
-          () ->
-              assertThat(get(address, "runs"))
-                  .contains("\"order-probe-1\"", "COMPLETED", "CANCELLED", "\"queue\"", "\"timer\"")
-                  .doesNotContain("sleeper"));
+      eventually(() ->
+          assertThat(get(address, "runs?status=FAILED"))
+              .contains("\"order-3\"", "payment declined"));
+      eventually(() ->
+          assertThat(get(address, "runs"))
+              .contains("\"order-probe-1\"", "COMPLETED", "CANCELLED", "\"queue\"", "\"timer\"")
+              .doesNotContain("sleeper"));
 
       keyboard.sink().write(StandardCharsets.UTF_8.encode("k\n"));
       eventually(() -> assertThat(get(address, "cluster")).doesNotContain("\"reachable\":false"));
       keyboard.sink().write(StandardCharsets.UTF_8.encode("k\n"));
-      eventually(
-          () ->
-              assertThat(out.toString().lines())
-                  .filteredOn(line -> line.endsWith("is killed"))
-                  .hasSizeGreaterThan(1));
+      eventually(() ->
+          assertThat(out.toString().lines())
+              .filteredOn(line -> line.endsWith("is killed"))
+              .hasSizeGreaterThan(1));
     } finally {
       keyboard.sink().write(StandardCharsets.UTF_8.encode("\n"));
       keyboard.sink().close();

@@ -145,17 +145,16 @@ final class DrillService {
   }
 
   List<String> query(String sql) {
-    return transactions.inTransaction(
-        connection -> {
-          List<String> values = new ArrayList<>();
-          try (PreparedStatement query = connection.prepareStatement(sql);
-              ResultSet row = query.executeQuery()) {
-            while (row.next()) {
-              values.add(row.getString(1));
-            }
-          }
-          return values;
-        });
+    return transactions.inTransaction(connection -> {
+      List<String> values = new ArrayList<>();
+      try (PreparedStatement query = connection.prepareStatement(sql);
+          ResultSet row = query.executeQuery()) {
+        while (row.next()) {
+          values.add(row.getString(1));
+        }
+      }
+      return values;
+    });
   }
 
   void execute(String sql, String... values) {

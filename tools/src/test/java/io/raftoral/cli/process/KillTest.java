@@ -133,9 +133,8 @@ class KillTest {
                       Collectors.mapping(ServiceCall::idempotencyKey, Collectors.toList())));
       assertThat(keys.keySet()).as("steps of " + id).containsExactlyElementsOf(allSteps);
       assertThat(keys)
-          .allSatisfy(
-              (step, stepKeys) ->
-                  assertThat(stepKeys.stream().distinct()).as(id + " " + step).hasSize(1));
+          .allSatisfy((step, stepKeys) ->
+              assertThat(stepKeys.stream().distinct()).as(id + " " + step).hasSize(1));
     }
   }
 

@@ -78,14 +78,13 @@ final class LongEffectsNode {
     try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < BURST; i++) {
         String id = "burst-" + i;
-        callers.execute(
-            () -> {
-              try {
-                var _ = node.client().start(QUICK, id, "");
-              } catch (RaftoralException overloaded) {
-                refused.incrementAndGet();
-              }
-            });
+        callers.execute(() -> {
+          try {
+            var _ = node.client().start(QUICK, id, "");
+          } catch (RaftoralException overloaded) {
+            refused.incrementAndGet();
+          }
+        });
       }
     }
     System.out.println("burst ended, refused: " + refused);

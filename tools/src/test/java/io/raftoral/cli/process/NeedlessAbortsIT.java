@@ -91,10 +91,9 @@ class NeedlessAbortsIT {
     await()
         .atMost(TIMEOUT)
         .ignoreExceptions()
-        .until(
-            () ->
-                client.clusterStatus().nodes().stream()
-                    .allMatch(node -> isReady(node, everyNodeOwnsRuns)));
+        .until(() ->
+            client.clusterStatus().nodes().stream()
+                .allMatch(node -> isReady(node, everyNodeOwnsRuns)));
     return client;
   }
 
@@ -141,12 +140,9 @@ class NeedlessAbortsIT {
       RaftoralClient client, Delivery... deliveries) {
     List<WorkflowHandle<String>> runs =
         IntStream.range(0, EFFECTS)
-            .mapToObj(
-                i ->
-                    client.start(
-                        LongEffectsNode.LONG,
-                        "long-" + i,
-                        deliveries[i % deliveries.length].name()))
+            .mapToObj(i ->
+                client.start(
+                    LongEffectsNode.LONG, "long-" + i, deliveries[i % deliveries.length].name()))
             .toList();
     await().atMost(TIMEOUT).during(LONG_RUNNING).until(() -> count("effect started") >= EFFECTS);
     return runs;
@@ -157,11 +153,10 @@ class NeedlessAbortsIT {
         .alias("no effect is interrupted or repeated after " + after)
         .during(OBSERVATION_TIME)
         .atMost(TIMEOUT)
-        .failFast(
-            () ->
-                assertThat(count("effect interrupted"))
-                    .as("interrupted after %s:%n%s", after, logs())
-                    .isZero())
+        .failFast(() ->
+            assertThat(count("effect interrupted"))
+                .as("interrupted after %s:%n%s", after, logs())
+                .isZero())
         .until(() -> count("effect started") == EFFECTS);
   }
 

@@ -96,12 +96,11 @@ class OutageDrillIT {
     try (RaftoralClient client =
         RaftoralClient.connect(nodes.stream().map(Node::address).toList(), Duration.ofMinutes(1))) {
       await("three owners")
-          .until(
-              () ->
-                  client.clusterStatus(false).nodes().stream()
-                          .filter(node -> node.share() > 0.3)
-                          .count()
-                      == 3);
+          .until(() ->
+              client.clusterStatus(false).nodes().stream()
+                      .filter(node -> node.share() > 0.3)
+                      .count()
+                  == 3);
       placeOrders(client);
 
       RunFilter waiting = OPEN.where(RunSearch.WAITING, Comparison.NOT_EQUAL, "\"\"");
@@ -110,20 +109,18 @@ class OutageDrillIT {
       long waited = client.stream(waiting).count();
       assertThat(waited).isGreaterThan(ORDERS / 5);
       await("the alert")
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          JsonMapper.shared()
-                              .readTree(DrillShop.post(prometheus, "api/v1/query?query=ALERTS", ""))
-                              .findValues("metric"))
-                      .map(
-                          alert ->
-                              Stream.of("alertname", "alertstate", "effect")
-                                  .map(label -> alert.path(label).asString(""))
-                                  .toList())
-                      .contains(
-                          List.of("RaftoralStepsWait", "firing", "charge"),
-                          List.of("RaftoralStepsWait", "firing", "refund")));
+          .untilAsserted(() ->
+              assertThat(
+                      JsonMapper.shared()
+                          .readTree(DrillShop.post(prometheus, "api/v1/query?query=ALERTS", ""))
+                          .findValues("metric"))
+                  .map(alert ->
+                      Stream.of("alertname", "alertstate", "effect")
+                          .map(label -> alert.path(label).asString(""))
+                          .toList())
+                  .contains(
+                      List.of("RaftoralStepsWait", "firing", "charge"),
+                      List.of("RaftoralStepsWait", "firing", "refund")));
 
       tellBank("mode", DrillBank.Mode.NORMAL);
       retryAllInChromium(waited);
@@ -146,21 +143,20 @@ class OutageDrillIT {
         String id = "order-" + number;
         long patienceMs = number * 37L % 1_000;
         orders.add(
-            customers.submit(
-                () -> {
-                  var _ =
-                      client.start(
-                          "Fulfilment",
-                          id,
-                          "{\"id\": \""
-                              + id
-                              + "\", \"cents\": 100, \"card\": \"visa\", \"address\": \"home\"}");
-                  if (DrillBank.isCancelled(id)) {
-                    Thread.sleep(patienceMs);
-                    cancel(client, id);
-                  }
-                  return id;
-                }));
+            customers.submit(() -> {
+              var _ =
+                  client.start(
+                      "Fulfilment",
+                      id,
+                      "{\"id\": \""
+                          + id
+                          + "\", \"cents\": 100, \"card\": \"visa\", \"address\": \"home\"}");
+              if (DrillBank.isCancelled(id)) {
+                Thread.sleep(patienceMs);
+                cancel(client, id);
+              }
+              return id;
+            }));
         Thread.sleep(ORDER_INTERVAL_MS);
       }
     }
@@ -296,10 +292,10 @@ class OutageDrillIT {
         Files.writeString(
             directory.resolve("prometheus.yaml"),
             """
-        global: {scrape_interval: 10s, evaluation_interval: 5s}
-        rule_files: ['%s']
-        scrape_configs: [{job_name: shop, static_configs: [{targets: %s}]}]
-        """
+            global: {scrape_interval: 10s, evaluation_interval: 5s}
+            rule_files: ['%s']
+            scrape_configs: [{job_name: shop, static_configs: [{targets: %s}]}]
+            """
                 .formatted(
                     ROOT.resolve("docs/monitoring/alerts.yaml").toAbsolutePath(),
                     nodes.stream().map(node -> "'127.0.0.1:" + node.metrics() + "'").toList()));

@@ -61,11 +61,10 @@ final class ProcessCluster implements AutoCloseable {
   String awaitLeader() {
     Awaitility.await("a leader")
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              CommandLineClient.Result status = client.run("cluster", "status", "--json");
-              return status.exitCode() == 0 && active(status.json()) != null;
-            });
+        .until(() -> {
+          CommandLineClient.Result status = client.run("cluster", "status", "--json");
+          return status.exitCode() == 0 && active(status.json()) != null;
+        });
     String leader = active(status());
     return leader == null ? awaitLeader() : leader;
   }

@@ -241,11 +241,10 @@ class RecoveryDrillIT {
   private void placeOrders(RaftoralClient client, int count) {
     for (int end = orders + count; orders < end; orders++) {
       String id = "order-" + orders;
-      service.transactions.inTransaction(
-          _ -> {
-            service.transactions.start(service.order, id, "");
-            return id;
-          });
+      service.transactions.inTransaction(_ -> {
+        service.transactions.start(service.order, id, "");
+        return id;
+      });
       expect(id, "approve");
       expect(id, "ship");
       expect("pay-" + id, "charge");
@@ -268,11 +267,10 @@ class RecoveryDrillIT {
     // An order and its payment wait for each other. Parents come first in this list.
     List<String> unaffected =
         expectedLedger.keySet().stream()
-            .filter(
-                id ->
-                    !reported.contains(id)
-                        && !reported.contains("pay-" + id)
-                        && !reported.contains(id.replace("pay-", "")))
+            .filter(id ->
+                !reported.contains(id)
+                    && !reported.contains("pay-" + id)
+                    && !reported.contains(id.replace("pay-", "")))
             .toList();
     unaffected.forEach(id -> client.handle(id, String.class).result());
     Map<String, List<String>> ledger = service.ledger();

@@ -250,26 +250,23 @@ class RecoveryReviewTest {
   }
 
   private void enqueue(String id, String item) {
-    service.transactions.inTransaction(
-        _ -> {
-          service
-              .transactions
-              .with(StartOptions.DEFAULT.withSignal("message", item))
-              .start(service.account, id, "");
-          return id;
-        });
+    service.transactions.inTransaction(_ -> {
+      service
+          .transactions
+          .with(StartOptions.DEFAULT.withSignal("message", item))
+          .start(service.account, id, "");
+      return id;
+    });
   }
 
   private void deposit(String id, String item) {
     enqueue(id, item);
-    until(
-        () ->
-            service.query("SELECT id FROM raftoral_starts").isEmpty()
-                && client
-                    .history(id)
-                    .anyMatch(
-                        entry ->
-                            entry.name().equals("book") && entry.value().equals('"' + item + '"')));
+    until(() ->
+        service.query("SELECT id FROM raftoral_starts").isEmpty()
+            && client
+                .history(id)
+                .anyMatch(entry ->
+                    entry.name().equals("book") && entry.value().equals('"' + item + '"')));
   }
 
   private void close(String id) {

@@ -227,12 +227,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     } catch (RuntimeException | Error e) {
       LOG.error("{} {} failed", request.method(), request.path(), e);
       ctx.executor()
-          .execute(
-              () ->
-                  refuse(
-                      ctx,
-                      HttpResponseStatus.INTERNAL_SERVER_ERROR,
-                      "internal error; see the server's log"));
+          .execute(() ->
+              refuse(
+                  ctx,
+                  HttpResponseStatus.INTERNAL_SERVER_ERROR,
+                  "internal error; see the server's log"));
     }
   }
 
@@ -270,15 +269,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       }
     }
     ChannelPromise sent = ctx.newPromise();
-    sent.addListener(
-        done -> {
-          if (done.isSuccess() && ctx.channel().isActive()) {
-            if (!supportsChunking) {
-              setResetOnClose(ctx.channel(), false);
-            }
-            awaitNextRequest(ctx);
-          }
-        });
+    sent.addListener(done -> {
+      if (done.isSuccess() && ctx.channel().isActive()) {
+        if (!supportsChunking) {
+          setResetOnClose(ctx.channel(), false);
+        }
+        awaitNextRequest(ctx);
+      }
+    });
     var ignored = ctx.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
   }
 

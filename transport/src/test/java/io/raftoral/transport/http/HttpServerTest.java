@@ -222,17 +222,16 @@ class HttpServerTest {
                 : new HttpAnswer(
                     200,
                     Map.of(),
-                    new HttpAnswer.Streamed(
-                        sink -> {
-                          try {
-                            while (true) {
-                              sink.write(new byte[10_000]);
-                              written.addAndGet(10_000);
-                            }
-                          } finally {
-                            writerStopped.countDown();
-                          }
-                        })));
+                    new HttpAnswer.Streamed(sink -> {
+                      try {
+                        while (true) {
+                          sink.write(new byte[10_000]);
+                          written.addAndGet(10_000);
+                        }
+                      } finally {
+                        writerStopped.countDown();
+                      }
+                    })));
     try (Client slow = new Client()) {
       slow.send("GET /endless HTTP/1.1\r\nHost: x\r\n\r\n");
       slow.readUntil("\r\n\r\n");
@@ -275,15 +274,14 @@ class HttpServerTest {
     return new HttpAnswer(
         200,
         Map.of(),
-        new HttpAnswer.Streamed(
-            sink -> {
-              handlerStarted.countDown();
-              try {
-                Thread.sleep(Duration.ofMinutes(5));
-              } catch (InterruptedException e) {
-                streamInterrupted.countDown();
-              }
-            }));
+        new HttpAnswer.Streamed(sink -> {
+          handlerStarted.countDown();
+          try {
+            Thread.sleep(Duration.ofMinutes(5));
+          } catch (InterruptedException e) {
+            streamInterrupted.countDown();
+          }
+        }));
   }
 
   @Test
@@ -326,13 +324,12 @@ class HttpServerTest {
             new HttpAnswer(
                 200,
                 Map.of(),
-                new HttpAnswer.Streamed(
-                    sink -> {
-                      sink.write("one,two".getBytes(StandardCharsets.UTF_8));
-                      if (request.path().equals("/broken")) {
-                        throw new IllegalStateException("the rest cannot be had");
-                      }
-                    })));
+                new HttpAnswer.Streamed(sink -> {
+                  sink.write("one,two".getBytes(StandardCharsets.UTF_8));
+                  if (request.path().equals("/broken")) {
+                    throw new IllegalStateException("the rest cannot be had");
+                  }
+                })));
     for (String connection : new String[] {"close", "keep-alive"}) {
       try (Client client = new Client()) {
         client.send("GET /whole HTTP/1.0\r\nConnection: " + connection + "\r\n\r\n");
@@ -411,10 +408,8 @@ class HttpServerTest {
 
   @Test
   void aBindFailureReportsTheAddress() {
-    assertThatThrownBy(
-            () ->
-                new HttpServer(
-                    "test-http", "127.0.0.1", server.port(), null, request -> text("fine")))
+    assertThatThrownBy(() ->
+            new HttpServer("test-http", "127.0.0.1", server.port(), null, request -> text("fine")))
         .isInstanceOf(TransportException.class)
         .hasMessageContaining("127.0.0.1:" + server.port());
   }

@@ -48,66 +48,64 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   public static DatabaseServer postgres() {
-    return create(
-        (directory, port) -> {
-          run(
-              directory,
-              program("initdb"),
+    return create((directory, port) -> {
+      run(
+          directory,
+          program("initdb"),
+          "-D",
+          directory + "/data",
+          "-U",
+          "postgres",
+          "-A",
+          "trust",
+          "-E",
+          "UTF8",
+          "-N");
+      return new DatabaseServer(
+          directory,
+          "jdbc:postgresql://127.0.0.1:" + port + "/postgres",
+          "postgres",
+          List.of(
+              program("postgres"),
               "-D",
               directory + "/data",
-              "-U",
-              "postgres",
-              "-A",
-              "trust",
-              "-E",
-              "UTF8",
-              "-N");
-          return new DatabaseServer(
-              directory,
-              "jdbc:postgresql://127.0.0.1:" + port + "/postgres",
-              "postgres",
-              List.of(
-                  program("postgres"),
-                  "-D",
-                  directory + "/data",
-                  "-p",
-                  String.valueOf(port),
-                  "-c",
-                  "listen_addresses=127.0.0.1",
-                  "-c",
-                  "unix_socket_directories=",
-                  "-c",
-                  "max_connections=200"));
-        });
+              "-p",
+              String.valueOf(port),
+              "-c",
+              "listen_addresses=127.0.0.1",
+              "-c",
+              "unix_socket_directories=",
+              "-c",
+              "max_connections=200"));
+    });
   }
 
   public static DatabaseServer mariaDb(String... options) {
-    return create(
-        (directory, port) -> {
-          String data = "--datadir=" + directory + "/data";
-          run(
-              directory,
-              program("mariadb-install-db"),
-              "--no-defaults",
-              data,
-              "--auth-root-authentication-method=normal");
-          return new DatabaseServer(
-              directory,
-              shopUrl("mariadb", port),
-              "root",
-              Stream.concat(
-                      Stream.of(
-                          program("mariadbd"),
-                          "--no-defaults",
-                          data,
-                          "--port=" + port,
-                          "--bind-address=127.0.0.1",
-                          "--socket=" + directory + "/socket",
-                          "--innodb-lock-wait-timeout=3600",
-                          "--max-connections=200"),
-                      Stream.of(options))
-                  .toList());
-        });
+    return create((directory, port) -> {
+      String data = "--datadir=" + directory + "/data";
+      run(
+          directory,
+          program("mariadb-install-db"),
+          "--no-defaults",
+          data,
+          "--auth-root-authentication-method=normal");
+      return new DatabaseServer(
+          directory,
+          shopUrl("mariadb", port),
+          "root",
+          Stream.concat(
+                  Stream.of(
+                      program("mariadbd"),
+                      "--no-defaults",
+                      data,
+                      "--port=" + port,
+                      "--bind-address=127.0.0.1",
+                      "--socket=" + directory + "/socket",
+                      "--innodb-lock-wait-timeout=3600",
+                      "--max-connections=200"),
+                  Stream.of(options))
+              .toList());
+    });
   }
 
   /** MariaDB's driver requires a trusted certificate by default, which these servers lack. */
@@ -128,28 +126,27 @@ public final class DatabaseServer implements AutoCloseable {
       return abort("MySQL is not installed: set RAFTORAL_MYSQL to its directory");
     }
     String program = home + "/bin/mysqld";
-    return create(
-        (directory, port) -> {
-          String data = "--datadir=" + directory + "/data";
-          run(directory, program, "--no-defaults", "--initialize-insecure", data);
-          return new DatabaseServer(
-              directory,
-              shopUrl(scheme, port),
-              "root",
-              Stream.concat(
-                      Stream.of(
-                          program,
-                          "--no-defaults",
-                          data,
-                          "--port=" + port,
-                          "--bind-address=127.0.0.1",
-                          "--socket=" + directory + "/socket",
-                          "--mysqlx=OFF",
-                          "--innodb-lock-wait-timeout=3600",
-                          "--max-connections=200"),
-                      Stream.of(options))
-                  .toList());
-        });
+    return create((directory, port) -> {
+      String data = "--datadir=" + directory + "/data";
+      run(directory, program, "--no-defaults", "--initialize-insecure", data);
+      return new DatabaseServer(
+          directory,
+          shopUrl(scheme, port),
+          "root",
+          Stream.concat(
+                  Stream.of(
+                      program,
+                      "--no-defaults",
+                      data,
+                      "--port=" + port,
+                      "--bind-address=127.0.0.1",
+                      "--socket=" + directory + "/socket",
+                      "--mysqlx=OFF",
+                      "--innodb-lock-wait-timeout=3600",
+                      "--max-connections=200"),
+                  Stream.of(options))
+              .toList());
+    });
   }
 
   /**
@@ -159,36 +156,35 @@ public final class DatabaseServer implements AutoCloseable {
   public DatabaseServer pgBouncer(int sessions) {
     String program = program("pgbouncer");
     int target = URI.create(url.substring("jdbc:".length())).getPort();
-    return create(
-        (home, port) -> {
-          Path config = home.resolve("pgbouncer.ini");
-          try {
-            Files.writeString(
-                config,
-                """
-                [databases]
-                postgres = host=127.0.0.1 port=%d user=postgres
-                [pgbouncer]
-                listen_addr = 127.0.0.1
-                listen_port = %d
-                unix_socket_dir =
-                auth_type = any
-                pool_mode = transaction
-                default_pool_size = %d
-                server_round_robin = 1
-                ignore_startup_parameters = extra_float_digits
-                """
-                    .formatted(target, port, sessions));
-          } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-          }
-          // PgBouncer before 1.21 does not support named prepared statements in transaction mode.
-          return new DatabaseServer(
-              home,
-              "jdbc:postgresql://127.0.0.1:" + port + "/postgres?prepareThreshold=0",
-              user,
-              List.of(program, config.toString()));
-        });
+    return create((home, port) -> {
+      Path config = home.resolve("pgbouncer.ini");
+      try {
+        Files.writeString(
+            config,
+            """
+            [databases]
+            postgres = host=127.0.0.1 port=%d user=postgres
+            [pgbouncer]
+            listen_addr = 127.0.0.1
+            listen_port = %d
+            unix_socket_dir =
+            auth_type = any
+            pool_mode = transaction
+            default_pool_size = %d
+            server_round_robin = 1
+            ignore_startup_parameters = extra_float_digits
+            """
+                .formatted(target, port, sessions));
+      } catch (IOException failed) {
+        throw new UncheckedIOException(failed);
+      }
+      // PgBouncer before 1.21 does not support named prepared statements in transaction mode.
+      return new DatabaseServer(
+          home,
+          "jdbc:postgresql://127.0.0.1:" + port + "/postgres?prepareThreshold=0",
+          user,
+          List.of(program, config.toString()));
+    });
   }
 
   private static DatabaseServer create(BiFunction<Path, Integer, DatabaseServer> server) {
@@ -270,14 +266,13 @@ public final class DatabaseServer implements AutoCloseable {
     Process started = Objects.requireNonNull(process);
     Awaitility.await()
         .atMost(MAX_WAIT)
-        .until(
-            () -> {
-              if (!started.isAlive()) {
-                throw new AssertionError(
-                    "the server has ended: " + Files.readString(directory.resolve("log")));
-              }
-              return acceptsConnections();
-            });
+        .until(() -> {
+          if (!started.isAlive()) {
+            throw new AssertionError(
+                "the server has ended: " + Files.readString(directory.resolve("log")));
+          }
+          return acceptsConnections();
+        });
   }
 
   private boolean acceptsConnections() {

@@ -33,15 +33,14 @@ public enum LogStoreType {
     return Arrays.stream(values())
         .filter(type -> type.name().equalsIgnoreCase(name))
         .findFirst()
-        .orElseThrow(
-            () -> {
-              List<String> names = Arrays.stream(values()).map(LogStoreType::toString).toList();
-              return new IllegalArgumentException(
-                  "unknown log store \""
-                      + name
-                      + "\"; valid values are "
-                      + String.join(" and ", names));
-            });
+        .orElseThrow(() -> {
+          List<String> names = Arrays.stream(values()).map(LogStoreType::toString).toList();
+          return new IllegalArgumentException(
+              "unknown log store \""
+                  + name
+                  + "\"; valid values are "
+                  + String.join(" and ", names));
+        });
   }
 
   /** Returns the lowercase name, as accepted by {@link #named}. */

@@ -33,10 +33,9 @@ public final class Owners {
     return List.of(LEADER, EVERY_NODE).stream()
         .filter(each -> each.text.equalsIgnoreCase(text.strip().replace('_', '-')))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new ConfigurationException(
-                    "owners must be \"leader\" or \"every-node\", but is \"" + text + "\""));
+        .orElseThrow(() ->
+            new ConfigurationException(
+                "owners must be \"leader\" or \"every-node\", but is \"" + text + "\""));
   }
 
   /** Returns the policy name as it is written in configuration. */

@@ -169,11 +169,10 @@ public final class ReplicatedList<E> extends AbstractList<E> {
   }
 
   private void runInBulk(Runnable operation) {
-    inBulk(
-        () -> {
-          operation.run();
-          return true;
-        });
+    inBulk(() -> {
+      operation.run();
+      return true;
+    });
   }
 
   /**

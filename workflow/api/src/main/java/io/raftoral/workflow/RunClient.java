@@ -264,10 +264,9 @@ public interface RunClient {
   default <I, O extends @Nullable Object> WorkflowHandle<O> startJob(
       TaskType<I, O> job, String id, I input) {
     return start(
-        job.jobType(
-            (context, ignored) -> {
-              throw new IllegalStateException("a client does not execute jobs");
-            }),
+        job.jobType((context, ignored) -> {
+          throw new IllegalStateException("a client does not execute jobs");
+        }),
         id,
         input);
   }

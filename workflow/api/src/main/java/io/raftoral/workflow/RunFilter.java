@@ -95,11 +95,10 @@ public record RunFilter(
    * Returns a copy that selects runs started in {@code [from, before)}. A null bound is unlimited.
    */
   public RunFilter withStarted(@Nullable Instant from, @Nullable Instant before) {
-    return with(
-        copy -> {
-          copy.startedFrom = from;
-          copy.startedBefore = before;
-        });
+    return with(copy -> {
+      copy.startedFrom = from;
+      copy.startedBefore = before;
+    });
   }
 
   /** Returns a copy with all variable conditions replaced by the given ones. */

@@ -133,11 +133,10 @@ public record RunSearch(
    * unlimited.
    */
   public RunSearch withEnded(@Nullable Instant from, @Nullable Instant before) {
-    return with(
-        copy -> {
-          copy.endedFrom = from;
-          copy.endedBefore = before;
-        });
+    return with(copy -> {
+      copy.endedFrom = from;
+      copy.endedBefore = before;
+    });
   }
 
   /** Returns a copy that selects the children of the given workflow. */

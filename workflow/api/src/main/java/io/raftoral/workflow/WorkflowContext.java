@@ -361,11 +361,10 @@ public interface WorkflowContext {
 
   /** Runs cleanup without a result; see {@link #shielded(Shielded.Call)}. */
   default <E extends Exception> void shielded(Shielded.Block<E> code) throws E {
-    shielded(
-        () -> {
-          code.run();
-          return true;
-        });
+    shielded(() -> {
+      code.run();
+      return true;
+    });
   }
 
   /**

@@ -30,14 +30,13 @@ class LongWaitsTest {
   @Test
   void aResponseResetsTheOutageTimer() {
     String result =
-        LongWaits.untilEnd(
-            wait -> {
-              if (waits.size() == 20) {
-                waits.add(wait);
-                throw new StillRunningException("it goes on", "");
-              }
-              return waits.size() < 40 ? timeOut(wait) : "end";
-            });
+        LongWaits.untilEnd(wait -> {
+          if (waits.size() == 20) {
+            waits.add(wait);
+            throw new StillRunningException("it goes on", "");
+          }
+          return waits.size() < 40 ? timeOut(wait) : "end";
+        });
     assertThat(result).isEqualTo("end");
   }
 

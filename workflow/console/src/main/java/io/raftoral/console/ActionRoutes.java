@@ -491,13 +491,12 @@ final class ActionRoutes {
     static ReplicasView of(List<RunReplica> replicas, String command) {
       return new ReplicasView(
           replicas.stream()
-              .map(
-                  replica ->
-                      new Replica(
-                          replica.node(),
-                          replica.state(),
-                          replica.position() == 0 ? null : replica.position(),
-                          Trouble.of(replica.problem())))
+              .map(replica ->
+                  new Replica(
+                      replica.node(),
+                      replica.state(),
+                      replica.position() == 0 ? null : replica.position(),
+                      Trouble.of(replica.problem())))
               .toList(),
           command);
     }
@@ -540,23 +539,20 @@ final class ActionRoutes {
         // The numbers of kept entries, repeated operations and later signals, in that order.
         long[] counts = new long[3];
         List<Again> again = new ArrayList<>();
-        journal.forEach(
-            entry -> {
-              long at =
-                  scheduling == Scheduling.COOPERATIVE ? entry.position() : mainPosition(entry);
-              if (at <= position) {
-                counts[0]++;
-              } else if (entry.kind().equals("signal") || entry.kind().equals("update")) {
-                counts[2]++;
-              } else if (List.of("effect", "child-start", "signal-sent", "cancel-sent")
-                  .contains(entry.kind())) {
-                counts[1]++;
-                if (again.size() < MAX_LISTED) {
-                  again.add(
-                      new Again(entry.position(), entry.branch(), entry.kind(), entry.name()));
-                }
-              }
-            });
+        journal.forEach(entry -> {
+          long at = scheduling == Scheduling.COOPERATIVE ? entry.position() : mainPosition(entry);
+          if (at <= position) {
+            counts[0]++;
+          } else if (entry.kind().equals("signal") || entry.kind().equals("update")) {
+            counts[2]++;
+          } else if (List.of("effect", "child-start", "signal-sent", "cancel-sent")
+              .contains(entry.kind())) {
+            counts[1]++;
+            if (again.size() < MAX_LISTED) {
+              again.add(new Again(entry.position(), entry.branch(), entry.kind(), entry.name()));
+            }
+          }
+        });
         int kept = (int) steps.stream().filter(step -> step.position() <= position).count();
         return new Plan(
             position,

@@ -430,12 +430,10 @@ final class BatchRoutes {
     return new HttpAnswer(
         200,
         Map.of("Content-Type", "application/x-ndjson"),
-        new HttpAnswer.Streamed(
-            sink -> {
-              for (BatchView.Outcome outcome :
-                  batch.outcomes(resultFilter, 0, MAX_RUNS).outcomes()) {
-                sink.write(Json.line(outcome));
-              }
-            }));
+        new HttpAnswer.Streamed(sink -> {
+          for (BatchView.Outcome outcome : batch.outcomes(resultFilter, 0, MAX_RUNS).outcomes()) {
+            sink.write(Json.line(outcome));
+          }
+        }));
   }
 }

@@ -121,12 +121,11 @@ final class Batches {
     return loadedBatches().values().stream()
         .filter(batch -> id.equals(batch.id()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                ProblemException.notFound(
-                    "there is no batch "
-                        + id
-                        + " here: each console knows only its own recent batches, so a proxy must always use the same console"));
+        .orElseThrow(() ->
+            ProblemException.notFound(
+                "there is no batch "
+                    + id
+                    + " here: each console knows only its own recent batches, so a proxy must always use the same console"));
   }
 
   /** Returns the recent batches, newest first. */

@@ -343,16 +343,15 @@ final class ClusterRoutes {
     static TypesView of(List<TypeDescription> types) {
       return new TypesView(
           types.stream()
-              .map(
-                  type ->
-                      new Kind(
-                          type.name(),
-                          type.versions(),
-                          emptyToNull(type.input()),
-                          handlers(type.signals()),
-                          handlers(type.updates()),
-                          handlers(type.queries()),
-                          type.searchable()))
+              .map(type ->
+                  new Kind(
+                      type.name(),
+                      type.versions(),
+                      emptyToNull(type.input()),
+                      handlers(type.signals()),
+                      handlers(type.updates()),
+                      handlers(type.queries()),
+                      type.searchable()))
               .toList());
     }
 

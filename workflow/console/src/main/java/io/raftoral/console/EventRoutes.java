@@ -87,15 +87,14 @@ final class EventRoutes {
     return new HttpAnswer(
         200,
         Map.of("Content-Type", "text/event-stream"),
-        new HttpAnswer.Streamed(
-            sink -> {
-              streams.incrementAndGet();
-              try {
-                new Stream(sink, topics, runs).run();
-              } finally {
-                streams.decrementAndGet();
-              }
-            }));
+        new HttpAnswer.Streamed(sink -> {
+          streams.incrementAndGet();
+          try {
+            new Stream(sink, topics, runs).run();
+          } finally {
+            streams.decrementAndGet();
+          }
+        }));
   }
 
   private record RunChange(RunView run, List<DoingView> doing) {}

@@ -24,18 +24,17 @@ final class ExportFallback {
   /** Returns the routes for runs and journals. */
   static List<Route> routes(RaftoralClient client) {
     return routes(client, false)
-        .map(
-            route ->
-                TEMPLATES.matcher(route.template()).matches()
-                    ? new Route(
-                            route.method(),
-                            route.template(),
-                            route.permission(),
-                            call -> answer(client, route, call),
-                            route.parameters(),
-                            route.traffic())
-                        .with(PARAMETER)
-                    : route)
+        .map(route ->
+            TEMPLATES.matcher(route.template()).matches()
+                ? new Route(
+                        route.method(),
+                        route.template(),
+                        route.permission(),
+                        call -> answer(client, route, call),
+                        route.parameters(),
+                        route.traffic())
+                    .with(PARAMETER)
+                : route)
         .toList();
   }
 

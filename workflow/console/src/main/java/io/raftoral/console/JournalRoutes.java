@@ -92,20 +92,19 @@ final class JournalRoutes {
         Map.of(
             "Content-Type", "application/x-ndjson",
             "Content-Disposition", "attachment; filename=\"journal.ndjson\""),
-        new HttpAnswer.Streamed(
-            sink -> {
-              for (HistoryDetails details = first;
-                  ;
-                  details = fullPage(id, details.page().nextPageToken())) {
-                HistoryPage page = details.page();
-                for (HistoryEntry entry : page.entries()) {
-                  sink.write(Json.line(EntryView.of(entry, details, values)));
-                }
-                if (page.nextPageToken().isEmpty()) {
-                  return;
-                }
-              }
-            }));
+        new HttpAnswer.Streamed(sink -> {
+          for (HistoryDetails details = first;
+              ;
+              details = fullPage(id, details.page().nextPageToken())) {
+            HistoryPage page = details.page();
+            for (HistoryEntry entry : page.entries()) {
+              sink.write(Json.line(EntryView.of(entry, details, values)));
+            }
+            if (page.nextPageToken().isEmpty()) {
+              return;
+            }
+          }
+        }));
   }
 
   private JournalView page(String id, String token, int limit, Values values) {

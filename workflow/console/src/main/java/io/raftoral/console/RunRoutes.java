@@ -156,20 +156,19 @@ final class RunRoutes {
     return new HttpAnswer(
         200,
         Map.of("Content-Type", type),
-        new HttpAnswer.Streamed(
-            sink -> {
-              sink.write(head);
-              for (RunMatches next = first; ; next = client.search(search.after(next))) {
-                // Another node may serve this page.
-                requireComplete(search, next);
-                for (RunMatches.Match match : next.matches()) {
-                  sink.write(line.apply(match));
-                }
-                if (next.nextPageToken().isEmpty()) {
-                  return;
-                }
-              }
-            }));
+        new HttpAnswer.Streamed(sink -> {
+          sink.write(head);
+          for (RunMatches next = first; ; next = client.search(search.after(next))) {
+            // Another node may serve this page.
+            requireComplete(search, next);
+            for (RunMatches.Match match : next.matches()) {
+              sink.write(line.apply(match));
+            }
+            if (next.nextPageToken().isEmpty()) {
+              return;
+            }
+          }
+        }));
   }
 
   /** Rejects an export or a batch that would silently leave out matching runs. */
@@ -363,14 +362,13 @@ final class RunRoutes {
               .filter(count -> !count.failure().equals(RunMatches.OTHER_FAILURES))
               .toList(),
           page.groups().stream()
-              .map(
-                  group ->
-                      new GroupView(
-                          unquote(group.value()),
-                          group.runs(),
-                          group.open(),
-                          group.failed(),
-                          group.tookMs() < 0 ? null : group.tookMs()))
+              .map(group ->
+                  new GroupView(
+                      unquote(group.value()),
+                      group.runs(),
+                      group.open(),
+                      group.failed(),
+                      group.tookMs() < 0 ? null : group.tookMs()))
               .toList(),
           page.failuresTruncated(),
           page.groupsTruncated(),
@@ -414,9 +412,8 @@ final class RunRoutes {
           FailureView.of(run),
           run.problem(),
           run.variables().entrySet().stream()
-              .map(
-                  variable ->
-                      new VariableValue(variable.getKey(), values.show(variable.getValue())))
+              .map(variable ->
+                  new VariableValue(variable.getKey(), values.show(variable.getValue())))
               .toList(),
           run.activities().stream().map(DoingView::of).toList(),
           run.previous() == 0 ? null : run.previous(),

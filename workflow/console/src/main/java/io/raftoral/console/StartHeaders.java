@@ -25,13 +25,12 @@ final class StartHeaders {
       StartOptions options, @Nullable Map<String, @Nullable String> inBody, Call call) {
     Map<String, String> headers = new TreeMap<>();
     if (inBody != null) {
-      inBody.forEach(
-          (name, value) -> {
-            if (value == null) {
-              throw ProblemException.badRequest("\"headers." + name + "\" must be a string");
-            }
-            headers.put(name, value);
-          });
+      inBody.forEach((name, value) -> {
+        if (value == null) {
+          throw ProblemException.badRequest("\"headers." + name + "\" must be a string");
+        }
+        headers.put(name, value);
+      });
     }
     StartOptions result = options.withHeaders(headers);
     String parent = call.header(PARENT);

@@ -123,13 +123,9 @@ final class TaskRoutes {
     List<WorkerView> workers =
         status.workers().stream()
             .filter(worker -> only == null || worker.tasks().contains(only))
-            .map(
-                worker ->
-                    new WorkerView(
-                        worker.name(),
-                        worker.tasks(),
-                        worker.running(),
-                        worker.lastSeen().toMillis()))
+            .map(worker ->
+                new WorkerView(
+                    worker.name(), worker.tasks(), worker.running(), worker.lastSeen().toMillis()))
             .toList();
     long demand = tasks.stream().mapToLong(TaskView::demand).sum();
     return Json.ok(new TaskListView(demand, tasks, workers, status.unresponsiveNodes()));

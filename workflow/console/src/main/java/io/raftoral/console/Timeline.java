@@ -44,13 +44,12 @@ public final class Timeline {
 
   /** The order in which bars are dropped at the limit: successful and short ones first. */
   private static final Comparator<Bar> EVICTION_ORDER =
-      Comparator.<Bar, Integer>comparing(
-              bar ->
-                  switch (bar.state()) {
-                    case DONE -> 0;
-                    case OPEN -> 1;
-                    case FAILED -> 2;
-                  })
+      Comparator.<Bar, Integer>comparing(bar ->
+              switch (bar.state()) {
+                case DONE -> 0;
+                case OPEN -> 1;
+                case FAILED -> 2;
+              })
           .thenComparing(Timeline::length);
 
   private final RunSummary run;
@@ -421,43 +420,41 @@ public final class Timeline {
    */
   public TimelineView view(List<RunActivity> activities) {
     boolean runEnded = run.endedAt() != null;
-    branches.forEach(
-        (label, branch) -> {
-          RunActivity retry =
-              activities.stream()
-                  .filter(each -> each.branch().equals(label) && each.failingSince() != null)
-                  .findFirst()
-                  .orElse(null);
-          if (retry != null) {
-            branch.pauses.clear();
-          } else {
-            dropDoubtfulTimer(branch);
-          }
-          endEffect(branch);
-          HistoryEntry timer = branch.timer;
-          if (timer != null) {
-            String name = retry == null ? "" : retry.until() == null ? OPERATOR_WAIT : BACKOFF;
-            addUnfinishedBar(Kind.TIMER, name, timer, label, runEnded, null);
-          }
-        });
+    branches.forEach((label, branch) -> {
+      RunActivity retry =
+          activities.stream()
+              .filter(each -> each.branch().equals(label) && each.failingSince() != null)
+              .findFirst()
+              .orElse(null);
+      if (retry != null) {
+        branch.pauses.clear();
+      } else {
+        dropDoubtfulTimer(branch);
+      }
+      endEffect(branch);
+      HistoryEntry timer = branch.timer;
+      if (timer != null) {
+        String name = retry == null ? "" : retry.until() == null ? OPERATOR_WAIT : BACKOFF;
+        addUnfinishedBar(Kind.TIMER, name, timer, label, runEnded, null);
+      }
+    });
     children.forEach(
         (id, started) -> addUnfinishedBar(Kind.CHILD, id, started, started.branch(), runEnded, id));
-    branchStartTimes.forEach(
-        (label, from) ->
-            add(
-                new Bar(
-                    Kind.BRANCH,
-                    "",
-                    label,
-                    null,
-                    from,
-                    runEnded ? to : null,
-                    runEnded ? State.DONE : State.OPEN,
-                    null,
-                    null,
-                    null,
-                    null,
-                    null)));
+    branchStartTimes.forEach((label, from) ->
+        add(
+            new Bar(
+                Kind.BRANCH,
+                "",
+                label,
+                null,
+                from,
+                runEnded ? to : null,
+                runEnded ? State.DONE : State.OPEN,
+                null,
+                null,
+                null,
+                null,
+                null)));
     List<Bar> shown = new ArrayList<>(bars);
     shown.sort(Comparator.comparing(Bar::from).thenComparing(Bar::branch));
     return new TimelineView(

@@ -68,10 +68,9 @@ class BatchRateTest {
       var _ = node.client().start(order, id, "");
       await()
           .atMost(MINUTE)
-          .until(
-              () ->
-                  node.client().history(id, "").entries().stream()
-                      .anyMatch(entry -> entry.kind().equals("timer-set")));
+          .until(() ->
+              node.client().history(id, "").entries().stream()
+                  .anyMatch(entry -> entry.kind().equals("timer-set")));
     }
     assertThat(node.client().failingSteps()).map(FailingStepGroup::count).containsExactly(3L);
     down = false;

@@ -113,12 +113,11 @@ class BatchesTest {
     AtomicInteger calls = new AtomicInteger();
     Batches first =
         new Batches(
-            fakeClient(
-                workflow -> {
-                  if (calls.incrementAndGet() > 30) {
-                    throw new NodeStoppedException("node n1 was closed");
-                  }
-                }),
+            fakeClient(workflow -> {
+              if (calls.incrementAndGet() > 30) {
+                throw new NodeStoppedException("node n1 was closed");
+              }
+            }),
             directory,
             envelopes);
     var _ = first.begin("key", false, BatchesTest::head);
@@ -136,13 +135,12 @@ class BatchesTest {
     Batches next = new Batches(fakeClient(workflow -> {}), directory, envelopes);
     assertThat(next.latest())
         .singleElement()
-        .satisfies(
-            restored -> {
-              assertThat(restored.state()).isEqualTo(State.STOPPED);
-              assertThat(restored.done()).isEqualTo(30);
-              assertThat(restored.left()).isEqualTo(RUNS - 30);
-              assertThat(restored.by()).isEqualTo("mia");
-            });
+        .satisfies(restored -> {
+          assertThat(restored.state()).isEqualTo(State.STOPPED);
+          assertThat(restored.done()).isEqualTo(30);
+          assertThat(restored.left()).isEqualTo(RUNS - 30);
+          assertThat(restored.by()).isEqualTo("mia");
+        });
     assertThat(next.begin("key", false, BatchesTest::head).view().state())
         .as("a repeated idempotency key returns the existing batch")
         .isEqualTo(State.STOPPED);
@@ -173,10 +171,9 @@ class BatchesTest {
   void stagesStaySequentialWhenAnotherConsoleTakesOver() {
     Batches first =
         new Batches(
-            fakeClient(
-                _ -> {
-                  throw new NodeStoppedException("node n1 was closed");
-                }),
+            fakeClient(_ -> {
+              throw new NodeStoppedException("node n1 was closed");
+            }),
             directory,
             Envelopes.NONE);
     var _ = first.begin("key", false, () -> head(List.of(1, 40)));
@@ -201,14 +198,13 @@ class BatchesTest {
     Map<String, Integer> calls = new TreeMap<>();
     Batches batches =
         new Batches(
-            fakeClient(
-                workflow -> {
-                  synchronized (calls) {
-                    if (calls.merge(workflow, 1, Integer::sum) == 1 && workflow.endsWith("7")) {
-                      throw new RequestOutcomeUnknownException("no answer");
-                    }
-                  }
-                }),
+            fakeClient(workflow -> {
+              synchronized (calls) {
+                if (calls.merge(workflow, 1, Integer::sum) == 1 && workflow.endsWith("7")) {
+                  throw new RequestOutcomeUnknownException("no answer");
+                }
+              }
+            }),
             null,
             Envelopes.NONE);
     Batch batch = batches.begin("key", false, BatchesTest::head);
@@ -256,10 +252,9 @@ class BatchesTest {
         .noneMatch(line -> line.contains("wereOpen"));
     assertThat(BatchFile.all(directory, envelopes))
         .singleElement()
-        .satisfies(
-            stored -> {
-              assertThat(stored.head().wereOpen()).containsExactly(true, false);
-              assertThat(stored.lines()).containsExactly(outcome);
-            });
+        .satisfies(stored -> {
+          assertThat(stored.head().wereOpen()).containsExactly(true, false);
+          assertThat(stored.lines()).containsExactly(outcome);
+        });
   }
 }

@@ -112,11 +112,10 @@ class ConcurrentOperatorsTest {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (String person : OPERATORS) {
         replies.add(
-            threads.submit(
-                () -> {
-                  int _ = start.await();
-                  return action.apply(person);
-                }));
+            threads.submit(() -> {
+              int _ = start.await();
+              return action.apply(person);
+            }));
       }
     }
     List<String> done = new ArrayList<>();
@@ -167,26 +166,23 @@ class ConcurrentOperatorsTest {
                   person -> console.post(path + "/terminate" + failedRunQuery, "{}", as(person))))
           .isEmpty();
       assertThat(
-              runAsAllOperators(
-                  person ->
-                      console.post(
-                          path + "/signals/decision" + failedRunQuery, "\"no\"", as(person))))
+              runAsAllOperators(person ->
+                  console.post(path + "/signals/decision" + failedRunQuery, "\"no\"", as(person))))
           .isEmpty();
       assertThat(run(id).get("status").asString()).isEqualTo("RUNNING");
 
       String currentRunQuery = "?run=" + run(id).get("run").asLong();
       List<String> endedBy =
-          runAsAllOperators(
-              person ->
-                  person.equals("mia") || person.equals("jonas")
-                      ? console.post(
-                          path + "/signals/decision" + currentRunQuery,
-                          "\"by " + person + "\"",
-                          as(person))
-                      : console.post(
-                          path + "/terminate" + currentRunQuery,
-                          "{\"reason\": \"by " + person + "\"}",
-                          as(person)));
+          runAsAllOperators(person ->
+              person.equals("mia") || person.equals("jonas")
+                  ? console.post(
+                      path + "/signals/decision" + currentRunQuery,
+                      "\"by " + person + "\"",
+                      as(person))
+                  : console.post(
+                      path + "/terminate" + currentRunQuery,
+                      "{\"reason\": \"by " + person + "\"}",
+                      as(person)));
       JsonNode result = console.get(path + "/result", as("sam")).json();
       String by =
           result.get("status").asString().equals("COMPLETED")

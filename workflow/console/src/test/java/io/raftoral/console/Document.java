@@ -44,14 +44,12 @@ final class Document {
   Map<String, Set<String>> operations() {
     Map<String, Set<String>> found = new TreeMap<>();
     root.get("paths")
-        .forEachEntry(
-            (path, item) ->
-                item.forEachEntry(
-                    (method, operation) -> {
-                      if (METHODS.contains(method)) {
-                        found.put(method.toUpperCase(Locale.ROOT) + " " + path, query(operation));
-                      }
-                    }));
+        .forEachEntry((path, item) ->
+            item.forEachEntry((method, operation) -> {
+              if (METHODS.contains(method)) {
+                found.put(method.toUpperCase(Locale.ROOT) + " " + path, query(operation));
+              }
+            }));
     return found;
   }
 
@@ -99,18 +97,16 @@ final class Document {
     String[] segments = path.split("/", -1);
     JsonNode[] found = {null};
     root.get("paths")
-        .forEachEntry(
-            (template, item) -> {
-              String[] templateSegments = template.split("/", -1);
-              boolean same = templateSegments.length == segments.length;
-              for (int i = 0; same && i < templateSegments.length; i++) {
-                same =
-                    templateSegments[i].startsWith("{") || templateSegments[i].equals(segments[i]);
-              }
-              if (same) {
-                found[0] = item.get(method.toLowerCase(Locale.ROOT));
-              }
-            });
+        .forEachEntry((template, item) -> {
+          String[] templateSegments = template.split("/", -1);
+          boolean same = templateSegments.length == segments.length;
+          for (int i = 0; same && i < templateSegments.length; i++) {
+            same = templateSegments[i].startsWith("{") || templateSegments[i].equals(segments[i]);
+          }
+          if (same) {
+            found[0] = item.get(method.toLowerCase(Locale.ROOT));
+          }
+        });
     return found[0];
   }
 

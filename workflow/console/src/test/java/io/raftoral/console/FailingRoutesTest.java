@@ -66,11 +66,10 @@ class FailingRoutesTest {
   private static void awaitActivity(RaftoralNode node, String id, String kind) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () ->
-                node.client().describe(id).activities().stream()
-                        .anyMatch(each -> each.kind().equals(kind))
-                    && node.client().history(id).anyMatch(each -> each.kind().equals("timer-set")));
+        .until(() ->
+            node.client().describe(id).activities().stream()
+                    .anyMatch(each -> each.kind().equals(kind))
+                && node.client().history(id).anyMatch(each -> each.kind().equals("timer-set")));
   }
 
   private static String where(String condition) {
@@ -174,10 +173,8 @@ class FailingRoutesTest {
   private static void awaitEntries(RaftoralNode node, String id, String kind, int count) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () ->
-                node.client().history(id).filter(each -> each.kind().equals(kind)).count()
-                    == count);
+        .until(() ->
+            node.client().history(id).filter(each -> each.kind().equals(kind)).count() == count);
   }
 
   private static List<String> timerNames(TestConsole console, String id) {
@@ -203,14 +200,13 @@ class FailingRoutesTest {
       assertThat(console.get("/runs").json().has("warnings")).isFalse();
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  console
-                      .get("/statistics")
-                      .json()
-                      .at("/attention/latestUnsettled/0/warnings")
-                      .toString()
-                      .contains("step charge"));
+          .until(() ->
+              console
+                  .get("/statistics")
+                  .json()
+                  .at("/attention/latestUnsettled/0/warnings")
+                  .toString()
+                  .contains("step charge"));
     }
   }
 }

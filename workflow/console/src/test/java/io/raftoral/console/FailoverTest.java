@@ -49,18 +49,17 @@ class FailoverTest {
         peers.put("n" + (peers.size() + 1), "127.0.0.1:" + socket.getLocalPort());
       }
     }
-    peers.forEach(
-        (name, address) ->
-            nodes.put(
-                name,
-                Raftoral.node(name)
-                    .cluster("test")
-                    .listen(address)
-                    .peers(peers)
-                    .dataDir(directory.resolve(name))
-                    .electionTimeout(Duration.ofMillis(300))
-                    .register(GREETING)
-                    .start()));
+    peers.forEach((name, address) ->
+        nodes.put(
+            name,
+            Raftoral.node(name)
+                .cluster("test")
+                .listen(address)
+                .peers(peers)
+                .dataDir(directory.resolve(name))
+                .electionTimeout(Duration.ofMillis(300))
+                .register(GREETING)
+                .start()));
   }
 
   private static ServerSocket bindFreePort() throws java.io.IOException {

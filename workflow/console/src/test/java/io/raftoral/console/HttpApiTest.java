@@ -249,14 +249,13 @@ class HttpApiTest {
     assertThat(session.get("role").asString()).isEqualTo("operator");
     assertThat(session.get("cluster").asString()).isEqualTo("test");
     await()
-        .until(
-            () ->
-                console
-                    .get("/session")
-                    .json()
-                    .get("peers")
-                    .asString()
-                    .equals("n1=" + console.node.address()));
+        .until(() ->
+            console
+                .get("/session")
+                .json()
+                .get("peers")
+                .asString()
+                .equals("n1=" + console.node.address()));
     assertThat(console.get("/openapi.yaml").body()).startsWith("openapi: 3.1");
   }
 
@@ -296,11 +295,10 @@ class HttpApiTest {
 
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(own.get("/cluster").json().at("/nodes/0/warnings").toString())
-                      .contains("signal handlers failed", "account-1")
-                      .doesNotContain("account-2"));
+          .untilAsserted(() ->
+              assertThat(own.get("/cluster").json().at("/nodes/0/warnings").toString())
+                  .contains("signal handlers failed", "account-1")
+                  .doesNotContain("account-2"));
     }
   }
 
@@ -373,11 +371,10 @@ class HttpApiTest {
             console.post(path + "/terminate", null, "Idempotency-Key", "k"),
             console.post(path + "/restart", "{\"position\": 0}", "Idempotency-Key", "k"));
     assertThat(refused)
-        .allSatisfy(
-            reply -> {
-              assertThat(reply.status()).isEqualTo(409);
-              assertThat(reply.json().get("code").asString()).isEqualTo("ID_IN_USE");
-            });
+        .allSatisfy(reply -> {
+          assertThat(reply.status()).isEqualTo(409);
+          assertThat(reply.json().get("code").asString()).isEqualTo("ID_IN_USE");
+        });
     assertThat(console.get(path).json().get("status").asString()).isEqualTo("RUNNING");
     assertThat(
             console
@@ -475,13 +472,12 @@ class HttpApiTest {
             .json()
             .get("bars")
             .valueStream()
-            .map(
-                bar ->
-                    bar.get("kind").asString()
-                        + " "
-                        + bar.get("name").asString()
-                        + " "
-                        + bar.get("state").asString())
+            .map(bar ->
+                bar.get("kind").asString()
+                    + " "
+                    + bar.get("name").asString()
+                    + " "
+                    + bar.get("state").asString())
             .toList();
     assertThat(bars)
         .containsExactlyInAnyOrder(
@@ -524,10 +520,8 @@ class HttpApiTest {
     assertThat(findWorkflowIds("stuckSeconds=3600&idPrefix=" + prefix)).isEmpty();
     assertThat(findWorkflowIds("diverged=true&idPrefix=" + prefix)).isEmpty();
     await()
-        .until(
-            () ->
-                findWorkflowIds("status=RUNNING&where=state=charged&idPrefix=" + prefix).size()
-                    == 4);
+        .until(() ->
+            findWorkflowIds("status=RUNNING&where=state=charged&idPrefix=" + prefix).size() == 4);
     JsonNode page = console.get("/runs?limit=3&idPrefix=" + prefix).json();
     assertThat(page.get("total").asInt()).isEqualTo(5);
     assertThat(
@@ -548,11 +542,10 @@ class HttpApiTest {
         .hasSize(6)
         .contains(
             "\uFEFF\"workflow\",\"run\",\"type\",\"version\",\"status\",\"started\",\"ended\",\"parent\",\"error\"")
-        .anySatisfy(
-            line ->
-                assertThat(line)
-                    .startsWith('"' + prefix + "-3\",")
-                    .endsWith("\"io.raftoral.workflow.Terminated: test\""));
+        .anySatisfy(line ->
+            assertThat(line)
+                .startsWith('"' + prefix + "-3\",")
+                .endsWith("\"io.raftoral.workflow.Terminated: test\""));
     assertThat(console.get("/runs?pageToken=1.2").status()).isEqualTo(400);
   }
 
@@ -594,9 +587,8 @@ class HttpApiTest {
     assertThat(console.get("/runs?type=ticket&sort=id", "Accept", "text/csv").body().lines())
         .anySatisfy(
             line -> assertThat(line).endsWith("\"error\",\"customer\",\"cents\",\"tenant\""))
-        .anySatisfy(
-            line ->
-                assertThat(line).startsWith("\"c-1\"").endsWith("\"Zoé =1\",\"500\",\"north\""));
+        .anySatisfy(line ->
+            assertThat(line).startsWith("\"c-1\"").endsWith("\"Zoé =1\",\"500\",\"north\""));
     assertThat(
             console
                 .get("/runs?type=ticket&groupBy=customer")
@@ -696,16 +688,15 @@ class HttpApiTest {
     assertThat(statistics.get("total").asInt()).isPositive();
     assertThat(console.get("/activity?stepSeconds=60").json().get("starts")).hasSize(60);
     await()
-        .until(
-            () ->
-                console
-                        .get("/activity")
-                        .json()
-                        .get("effects")
-                        .valueStream()
-                        .mapToInt(JsonNode::asInt)
-                        .sum()
-                    > 0);
+        .until(() ->
+            console
+                    .get("/activity")
+                    .json()
+                    .get("effects")
+                    .valueStream()
+                    .mapToInt(JsonNode::asInt)
+                    .sum()
+                > 0);
   }
 
   @Test
@@ -859,7 +850,8 @@ class HttpApiTest {
     String body =
         """
         {"type": "purchase", "input": {"item": "x", "cents": 1}, "cron": "0 0 18 L * ?", "zone": "Europe/Paris",
-         "startAt": "2100-02-01T00:00:00Z", "endAt": "2100-04-01T00:00:00+02:00"}""";
+         "startAt": "2100-02-01T00:00:00Z", "endAt": "2100-04-01T00:00:00+02:00"}\
+        """;
 
     JsonNode planned = console.send("PUT", path + "?dryRun=true", body).json();
     assertThat(planned.get("upcoming").valueStream().map(JsonNode::asString))
@@ -886,7 +878,8 @@ class HttpApiTest {
         "PUT",
         path,
         """
-        {"type": "purchase", "input": {"item": "x", "cents": 1}, "cron": "@yearly", "queue": {"name": "closed", "key": "k", "deduplicationKey": "d"}}""");
+        {"type": "purchase", "input": {"item": "x", "cents": 1}, "cron": "@yearly", "queue": {"name": "closed", "key": "k", "deduplicationKey": "d"}}\
+        """);
     String range = "{\"from\": \"2020-01-01T00:00:00Z\", \"before\": \"2023-01-01T00:00:00Z\"}";
 
     assertThat(console.post(path + "/backfill", range).json().get("warning").asString())
@@ -1128,10 +1121,9 @@ class HttpApiTest {
   void aRestartedRunNoLongerCountsAsFailedAndIsNotRestartedAgain() {
     BROKEN.set(true);
     List<String> ids = IntStream.range(0, 3).mapToObj(_ -> startPurchase("fragile")).toList();
-    ids.forEach(
-        id ->
-            assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
-                .isEqualTo("FAILED"));
+    ids.forEach(id ->
+        assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
+            .isEqualTo("FAILED"));
     List<Long> seen =
         ids.stream().map(id -> console.get("/runs/" + id).json().get("run").asLong()).toList();
     BROKEN.set(false);

@@ -144,13 +144,8 @@ class HttpWatchTest {
 
       List<JsonNode> changes = follow(console, first, "TERMINATED");
       assertThat(changes)
-          .map(
-              each ->
-                  each.get("value").asString()
-                      + " "
-                      + each.get("restarted")
-                      + " "
-                      + each.get("copied"))
+          .map(each ->
+              each.get("value").asString() + " " + each.get("restarted") + " " + each.get("copied"))
           .containsExactly(
               "a false false", "continued false false", "continued true true", "ü\" false false");
       for (int i = 0; i < changes.size(); i++) {
@@ -219,10 +214,8 @@ class HttpWatchTest {
         Socket socket = send(console, "GET", after + "&waitSeconds=60");
         polls.put(
             socket,
-            responses.submit(
-                () ->
-                    new Response(
-                        socket, new String(socket.getInputStream().readAllBytes(), UTF_8))));
+            responses.submit(() ->
+                new Response(socket, new String(socket.getInputStream().readAllBytes(), UTF_8))));
       }
       Response refused = responses.take().get();
       assertThat(refused.text()).startsWith("HTTP/1.1 429");

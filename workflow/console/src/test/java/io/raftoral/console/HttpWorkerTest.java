@@ -271,10 +271,8 @@ class HttpWorkerTest {
 
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () ->
-                assertProblem(
-                    send(execution, "heartbeat", ""), 410, "STOP_REQUESTED", "cancelled"));
+        .untilAsserted(() ->
+            assertProblem(send(execution, "heartbeat", ""), 410, "STOP_REQUESTED", "cancelled"));
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> send(execution, "result", json("{'value': 'paid'}")).status() != 503);

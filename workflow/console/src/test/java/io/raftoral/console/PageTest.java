@@ -80,14 +80,13 @@ class PageTest {
         new ConsoleStarter()
             .open(ConsoleOptions.on("127.0.0.1:0"), UNUSED_CLIENT, STANDALONE_HOME)) {
       String addressInUse = other.url().substring("http://".length());
-      assertThatThrownBy(
-              () ->
-                  Raftoral.node("n1")
-                      .listen("127.0.0.1:0")
-                      .peers("n1=127.0.0.1:0")
-                      .dataDir(directory)
-                      .console(addressInUse)
-                      .start())
+      assertThatThrownBy(() ->
+              Raftoral.node("n1")
+                  .listen("127.0.0.1:0")
+                  .peers("n1=127.0.0.1:0")
+                  .dataDir(directory)
+                  .console(addressInUse)
+                  .start())
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(addressInUse);
     }

@@ -125,30 +125,28 @@ class PythonWorkerIT {
             "worker token py " + TOKEN + "\noperator token ops " + TOKEN + "-ops");
     Map<String, String> peers = new TreeMap<>();
     List.of("n1", "n2", "n3").forEach(name -> peers.put(name, "127.0.0.1:" + FreePorts.next()));
-    peers.forEach(
-        (name, address) ->
-            nodes.add(
-                Raftoral.node(name)
-                    .listen(address)
-                    .peers(peers)
-                    .dataDir(directory.resolve(name))
-                    .owners(Owners.EVERY_NODE)
-                    .console(ConsoleOptions.on("127.0.0.1:0"))
-                    .cluster("test")
-                    .tls(Tls.in(certificates, name))
-                    .accessFile(tokens)
-                    .register(COUNT)
-                    .register(PRICE)
-                    .register(HttpWatchTest.ECHO)
-                    .start()));
+    peers.forEach((name, address) ->
+        nodes.add(
+            Raftoral.node(name)
+                .listen(address)
+                .peers(peers)
+                .dataDir(directory.resolve(name))
+                .owners(Owners.EVERY_NODE)
+                .console(ConsoleOptions.on("127.0.0.1:0"))
+                .cluster("test")
+                .tls(Tls.in(certificates, name))
+                .accessFile(tokens)
+                .register(COUNT)
+                .register(PRICE)
+                .register(HttpWatchTest.ECHO)
+                .start()));
     await()
         .atMost(MAX_WAIT)
-        .until(
-            () ->
-                client().clusterStatus().nodes().stream()
-                        .filter(node -> node.console() != null && !node.role().equals("learner"))
-                        .count()
-                    == 3);
+        .until(() ->
+            client().clusterStatus().nodes().stream()
+                    .filter(node -> node.console() != null && !node.role().equals("learner"))
+                    .count()
+                == 3);
     consoles =
         client().clusterStatus().nodes().stream()
             .map(NodeStatus::console)
@@ -201,10 +199,8 @@ class PythonWorkerIT {
   private void awaitProgress(String id) {
     await()
         .atMost(MAX_WAIT)
-        .until(
-            () ->
-                client().describe(id).activities().stream()
-                    .anyMatch(each -> each.reported() != null));
+        .until(() ->
+            client().describe(id).activities().stream().anyMatch(each -> each.reported() != null));
   }
 
   @Test

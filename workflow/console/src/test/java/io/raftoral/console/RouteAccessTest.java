@@ -178,15 +178,14 @@ class RouteAccessTest {
   @Test
   void everyRouteIsAllowedForExactlyTheListedCallers() {
     assertThat(routes)
-        .map(
-            route ->
-                route.method()
-                    + " "
-                    + route.template()
-                    + ": "
-                    + CALLERS.stream()
-                        .filter(caller -> allows(route, "", bearer(caller)))
-                        .collect(Collectors.joining(" ")))
+        .map(route ->
+            route.method()
+                + " "
+                + route.template()
+                + ": "
+                + CALLERS.stream()
+                    .filter(caller -> allows(route, "", bearer(caller)))
+                    .collect(Collectors.joining(" ")))
         .containsExactlyInAnyOrderElementsOf(ALLOWED.lines().toList());
     assertThat(routes).noneMatch(route -> allows(route, ""));
   }
@@ -221,19 +220,17 @@ class RouteAccessTest {
             "service",
             "Site,operator,mia,",
             "unlisted")
-        .forEach(
-            (groups, caller) ->
-                assertThat(routes)
-                    .as(groups)
-                    .allMatch(
-                        route ->
-                            allows(
-                                    route,
-                                    "",
-                                    bearer("proxy"),
-                                    "X-Forwarded-User: mia",
-                                    "X-Forwarded-Groups: " + groups)
-                                == allows(route, "", bearer(caller))));
+        .forEach((groups, caller) ->
+            assertThat(routes)
+                .as(groups)
+                .allMatch(route ->
+                    allows(
+                            route,
+                            "",
+                            bearer("proxy"),
+                            "X-Forwarded-User: mia",
+                            "X-Forwarded-Groups: " + groups)
+                        == allows(route, "", bearer(caller))));
   }
 
   @Test
@@ -279,17 +276,15 @@ class RouteAccessTest {
         directory.resolve("access"), RULES.replace("reader" + SECRET, "rotated" + SECRET));
     List<byte[]> received = new ArrayList<>();
     assertThatIOException()
-        .isThrownBy(
-            () ->
-                stream
-                    .writer()
-                    .write(
-                        bytes -> {
-                          assertThat(received).isEmpty();
-                          received.add(bytes);
-                          file.poll();
-                          file.poll();
-                        }));
+        .isThrownBy(() ->
+            stream
+                .writer()
+                .write(bytes -> {
+                  assertThat(received).isEmpty();
+                  received.add(bytes);
+                  file.poll();
+                  file.poll();
+                }));
     assertThat(received).hasSize(1);
     assertThat(session(bearer("reader"))).contains("UNAUTHENTICATED");
     assertThat(session(bearer("rotated"))).contains("\"wall\"");

@@ -110,11 +110,10 @@ class SingleSignOnIT {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    resources.push(
-        () -> {
-          process.destroyForcibly().waitFor();
-          Files.copy(log, System.err);
-        });
+    resources.push(() -> {
+      process.destroyForcibly().waitFor();
+      Files.copy(log, System.err);
+    });
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
@@ -146,11 +145,8 @@ class SingleSignOnIT {
     List<String> groups =
         Stream.concat(
                 IntStream.range(1, count)
-                    .mapToObj(
-                        i ->
-                            "CN="
-                                + UUID.nameUUIDFromBytes(json(i))
-                                + ",OU=Groups,DC=example,DC=com"),
+                    .mapToObj(i ->
+                        "CN=" + UUID.nameUUIDFromBytes(json(i)) + ",OU=Groups,DC=example,DC=com"),
                 Stream.of(lastGroup))
             .toList();
     idToken =

@@ -58,11 +58,10 @@ class StepRoutesTest {
           }
         }
         default ->
-            Workflow.saga(
-                saga -> {
-                  saga.compensateWith(this::refund);
-                  return charge();
-                });
+            Workflow.saga(saga -> {
+              saga.compensateWith(this::refund);
+              return charge();
+            });
       };
     }
 
@@ -123,21 +122,18 @@ class StepRoutesTest {
   private void awaitWaiting(String... steps) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () ->
-                assertThat(AttentionView.of(node.client()).waiting())
-                    .map(AttentionView.Waiting::step)
-                    .containsExactlyInAnyOrder(steps));
+        .untilAsserted(() ->
+            assertThat(AttentionView.of(node.client()).waiting())
+                .map(AttentionView.Waiting::step)
+                .containsExactlyInAnyOrder(steps));
   }
 
   private void failOrder(String id) {
     var order = node.client().start(Order::run, id, "");
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () ->
-                console.post("/runs/" + id + "/fail-step", "{\"step\": \"charge\"}").status()
-                    == 200);
+        .until(() ->
+            console.post("/runs/" + id + "/fail-step", "{\"step\": \"charge\"}").status() == 200);
     assertThatThrownBy(order::result).hasMessageContaining("504");
   }
 
@@ -208,10 +204,9 @@ class StepRoutesTest {
       var _ = node.client().start(Reorder::run, "order", "failing task");
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  node.client().describe("order").activities().stream()
-                      .anyMatch(activity -> activity.kind().equals("timer")));
+          .until(() ->
+              node.client().describe("order").activities().stream()
+                  .anyMatch(activity -> activity.kind().equals("timer")));
 
       for (String query : List.of("?dryRun=true", "")) {
         assertThat(console.post("/runs/item/retry-step" + query, null).json().toString())

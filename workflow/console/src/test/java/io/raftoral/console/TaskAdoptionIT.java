@@ -87,13 +87,12 @@ class TaskAdoptionIT {
             for (String task : TASKS) {
               for (Delivery delivery : Delivery.values()) {
                 Step step = new Step(context.workflowId() + "/" + task + "/" + delivery, seconds);
-                calls.add(
-                    () ->
-                        context
-                            .task(task(task), step)
-                            .withDelivery(delivery)
-                            .withLimit("tasks")
-                            .call());
+                calls.add(() ->
+                    context
+                        .task(task(task), step)
+                        .withDelivery(delivery)
+                        .withLimit("tasks")
+                        .call());
               }
             }
             return String.join(" ", context.all(calls));
@@ -235,12 +234,11 @@ class TaskAdoptionIT {
         () -> {
           List<NodeStatus> nodes = client.clusterStatus(false).nodes();
           return nodes.stream()
-                  .filter(
-                      node ->
-                          node.reachable()
-                              && node.format() >= 5
-                              && node.appliedIndex() == nodes.getFirst().appliedIndex()
-                              && (!everyNode || node.share() > 0.3))
+                  .filter(node ->
+                      node.reachable()
+                          && node.format() >= 5
+                          && node.appliedIndex() == nodes.getFirst().appliedIndex()
+                          && (!everyNode || node.share() > 0.3))
                   .count()
               == NODES.size();
         });

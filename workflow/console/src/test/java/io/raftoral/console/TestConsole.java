@@ -115,10 +115,9 @@ final class TestConsole implements AutoCloseable {
   /** Reads a response's status in the background. A TLS socket cannot be polled for it. */
   static Future<String> readStatus(Socket socket) {
     FutureTask<String> status =
-        new FutureTask<>(
-            () ->
-                new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8)
-                    .substring(9));
+        new FutureTask<>(() ->
+            new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8)
+                .substring(9));
     Thread.startVirtualThread(status);
     return status;
   }

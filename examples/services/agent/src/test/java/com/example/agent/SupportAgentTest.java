@@ -79,16 +79,15 @@ class SupportAgentTest {
             TEAPOT,
             new Refund("ada-1", 500))) {
       agent(provider, shop)
-          .run(
-              cluster -> {
-                var run = cluster.start(SupportAgent::run, "q-1", "ada", "I want money.");
-                for (cluster.advance(Duration.ofHours(1));
-                    !run.isDone();
-                    cluster.advance(Duration.ofHours(1))) {
-                  approved.add(run.query(SupportAgent::pending));
-                  run.update(SupportAgent::approve, approved.getLast());
-                }
-              });
+          .run(cluster -> {
+            var run = cluster.start(SupportAgent::run, "q-1", "ada", "I want money.");
+            for (cluster.advance(Duration.ofHours(1));
+                !run.isDone();
+                cluster.advance(Duration.ofHours(1))) {
+              approved.add(run.query(SupportAgent::pending));
+              run.update(SupportAgent::approve, approved.getLast());
+            }
+          });
     }
     assertThat(approved).containsExactly(TEAPOT);
     assertThat(shop.refunds()).isEqualTo(Map.of("refund-ada-1", 1_999));
@@ -103,31 +102,30 @@ class SupportAgentTest {
     try (ScriptedProvider provider = requesting(TEAPOT, half)) {
       agent(provider, shop)
           .faults(faults)
-          .run(
-              cluster -> {
-                var run = cluster.start(SupportAgent::run, "q-1", "ada", "My teapot is broken.");
-                cluster.advance(Duration.ofDays(1));
-                assertThat(run.query(SupportAgent::pending)).isEqualTo(TEAPOT);
-                cluster.advance(Duration.ofDays(3));
-                assertThatThrownBy(() -> run.update(SupportAgent::approve, TEAPOT))
-                    .isInstanceOf(UpdateFailedException.class);
+          .run(cluster -> {
+            var run = cluster.start(SupportAgent::run, "q-1", "ada", "My teapot is broken.");
+            cluster.advance(Duration.ofDays(1));
+            assertThat(run.query(SupportAgent::pending)).isEqualTo(TEAPOT);
+            cluster.advance(Duration.ofDays(3));
+            assertThatThrownBy(() -> run.update(SupportAgent::approve, TEAPOT))
+                .isInstanceOf(UpdateFailedException.class);
 
-                boolean approves = cancelAfterSeconds > 0;
-                if (approves) {
-                  run.update(SupportAgent::approve, half);
-                  cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
-                }
-                try {
-                  run.cancel("the customer has left");
-                  run.result();
-                } catch (RefusedException tooLate) {
-                  assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
-                } catch (WorkflowFailedException ended) {
-                  assertThat(ended.status()).isEqualTo(RunStatus.CANCELLED);
-                }
-                assertThat(shop.refunds())
-                    .isEqualTo(approves ? Map.of("refund-ada-1", 1_000) : Map.of());
-              });
+            boolean approves = cancelAfterSeconds > 0;
+            if (approves) {
+              run.update(SupportAgent::approve, half);
+              cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
+            }
+            try {
+              run.cancel("the customer has left");
+              run.result();
+            } catch (RefusedException tooLate) {
+              assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+            } catch (WorkflowFailedException ended) {
+              assertThat(ended.status()).isEqualTo(RunStatus.CANCELLED);
+            }
+            assertThat(shop.refunds())
+                .isEqualTo(approves ? Map.of("refund-ada-1", 1_000) : Map.of());
+          });
     }
   }
 

@@ -21,9 +21,8 @@ class PackagedIT {
   void needsNeitherTheWorkflowEngineNorItsClient() throws IOException {
     try (Stream<Path> jars = Files.list(Path.of("target/lib"))) {
       assertFalse(
-          jars.anyMatch(
-              jar ->
-                  jar.getFileName().toString().matches("raftoral-(workflow|client).*|jackson.*")));
+          jars.anyMatch(jar ->
+              jar.getFileName().toString().matches("raftoral-(workflow|client).*|jackson.*")));
     }
   }
 

@@ -126,10 +126,9 @@ class LockTableTest {
         .filter(operation -> !operation.pending())
         .forEach(
             operation -> Statistics.collect(new String(operation.output(), UTF_8).split(" ")[0]));
-    Statistics.coverage(
-        responses -> {
-          responses.check("renewed").count(count -> count > 0);
-          responses.check("released").count(count -> count > 0);
-        });
+    Statistics.coverage(responses -> {
+      responses.check("renewed").count(count -> count > 0);
+      responses.check("released").count(count -> count > 0);
+    });
   }
 }

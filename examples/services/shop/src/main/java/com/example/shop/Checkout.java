@@ -44,11 +44,10 @@ public class Checkout {
   }
 
   private String pay(String order, int cents, Saga saga) throws InterruptedException {
-    saga.compensateWith(
-        () -> {
-          refund(order);
-          status = "CANCELLED";
-        });
+    saga.compensateWith(() -> {
+      refund(order);
+      status = "CANCELLED";
+    });
     return charge(order, cents);
   }
 

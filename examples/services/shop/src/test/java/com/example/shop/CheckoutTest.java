@@ -33,14 +33,13 @@ class CheckoutTest {
     @Override
     String charge(String order, int cents, String key) {
       return SimulatedCall.taking(Duration.ofSeconds(2))
-          .call(
-              () -> {
-                if (refundedOrders.contains(order)) {
-                  throw new CardDeclinedException(order + " was refunded");
-                }
-                chargesByKey.putIfAbsent(key, cents);
-                return "R-" + order;
-              });
+          .call(() -> {
+            if (refundedOrders.contains(order)) {
+              throw new CardDeclinedException(order + " was refunded");
+            }
+            chargesByKey.putIfAbsent(key, cents);
+            return "R-" + order;
+          });
     }
 
     @Override
@@ -57,14 +56,13 @@ class CheckoutTest {
     return VirtualCluster.of(3)
         .owners(Owners.EVERY_NODE)
         .register(Checkout.class, bank)
-        .worker(
-            worker ->
-                worker.handle(
-                    Checkout.LABEL,
-                    (order, effect) -> {
-                      SimulatedCall.taking(printTime).run(() -> labels.add(order));
-                      return "L-" + order;
-                    }));
+        .worker(worker ->
+            worker.handle(
+                Checkout.LABEL,
+                (order, effect) -> {
+                  SimulatedCall.taking(printTime).run(() -> labels.add(order));
+                  return "L-" + order;
+                }));
   }
 
   @Property(tries = 30, seed = "1", shrinking = ShrinkingMode.FULL)
@@ -74,30 +72,29 @@ class CheckoutTest {
     List<String> labels = new ArrayList<>();
     shop(bank, Duration.ofSeconds(2), labels)
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(Checkout::run, "o-1", "o-1", 4200);
-              cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
-              try {
-                run.cancel("the customer has changed their mind");
-              } catch (RefusedException tooLate) {
-                assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
-              }
-              try {
-                run.result();
-                assertThat(bank.payments()).containsExactly(4200);
-                if (!run.query(Checkout::status).equals("PAID, LOOK FOR A LABEL")) {
-                  assertThat(run.query(Checkout::status)).isEqualTo("SHIPPED");
-                  assertThat(labels).contains("o-1");
-                }
-                assertThat(labels).hasSizeLessThan(2);
-              } catch (WorkflowFailedException ended) {
-                assertThat(ended.status()).isEqualTo(RunStatus.CANCELLED);
-                assertThat(bank.payments()).isEmpty();
-                assertThat(labels).isEmpty();
-                assertThat(run.query(Checkout::status)).isIn("NEW", "CANCELLED");
-              }
-            });
+        .run(cluster -> {
+          var run = cluster.start(Checkout::run, "o-1", "o-1", 4200);
+          cluster.advance(Duration.ofSeconds(cancelAfterSeconds));
+          try {
+            run.cancel("the customer has changed their mind");
+          } catch (RefusedException tooLate) {
+            assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+          }
+          try {
+            run.result();
+            assertThat(bank.payments()).containsExactly(4200);
+            if (!run.query(Checkout::status).equals("PAID, LOOK FOR A LABEL")) {
+              assertThat(run.query(Checkout::status)).isEqualTo("SHIPPED");
+              assertThat(labels).contains("o-1");
+            }
+            assertThat(labels).hasSizeLessThan(2);
+          } catch (WorkflowFailedException ended) {
+            assertThat(ended.status()).isEqualTo(RunStatus.CANCELLED);
+            assertThat(bank.payments()).isEmpty();
+            assertThat(labels).isEmpty();
+            assertThat(run.query(Checkout::status)).isIn("NEW", "CANCELLED");
+          }
+        });
   }
 
   @Example
@@ -118,26 +115,24 @@ class CheckoutTest {
   void aRestartDuringPrintingDoesNotPrintASecondLabel() {
     List<String> labels = new ArrayList<>();
     shop(new FakeBank(), Duration.ofSeconds(20), labels)
-        .run(
-            cluster -> {
-              var run = cluster.start(Checkout::run, "o-1", "o-1", 4200);
-              cluster.advance(Duration.ofSeconds(5));
-              cluster.killWorkers();
-              cluster.restartAll();
-              run.result();
-              assertThat(labels).hasSizeLessThan(2);
-              assertThat(run.query(Checkout::status)).isEqualTo("PAID, LOOK FOR A LABEL");
-            });
+        .run(cluster -> {
+          var run = cluster.start(Checkout::run, "o-1", "o-1", 4200);
+          cluster.advance(Duration.ofSeconds(5));
+          cluster.killWorkers();
+          cluster.restartAll();
+          run.result();
+          assertThat(labels).hasSizeLessThan(2);
+          assertThat(run.query(Checkout::status)).isEqualTo("PAID, LOOK FOR A LABEL");
+        });
   }
 
   @Example
   void aLabelThatTimesOutIsLeftToAPerson() {
     shop(new FakeBank(), Duration.ofSeconds(70), new ArrayList<>())
-        .run(
-            cluster -> {
-              var run = cluster.start(Checkout::run, "o-1", "o-1", 4200);
-              assertThat(run.result()).isEqualTo("R-o-1");
-              assertThat(run.query(Checkout::status)).isEqualTo("PAID, LOOK FOR A LABEL");
-            });
+        .run(cluster -> {
+          var run = cluster.start(Checkout::run, "o-1", "o-1", 4200);
+          assertThat(run.result()).isEqualTo("R-o-1");
+          assertThat(run.query(Checkout::status)).isEqualTo("PAID, LOOK FOR A LABEL");
+        });
   }
 }

@@ -30,10 +30,8 @@ public record ScriptedRequest(int turn, String lastMessage, JsonNode body) {
       return content.asString("");
     }
     StringBuilder all = new StringBuilder();
-    content.forEach(
-        part ->
-            all.append(
-                part.has("text") ? part.path("text").asString("") : text(part.path("content"))));
+    content.forEach(part ->
+        all.append(part.has("text") ? part.path("text").asString("") : text(part.path("content"))));
     return all.toString();
   }
 }

@@ -23,14 +23,13 @@ final class CostMeter implements Consumer<ModelAnswer> {
   public void accept(ModelAnswer answer) {
     ModelAnswer.Cost cost = answer.cost();
     if (cost != null) {
-      registry.ifAvailable(
-          meters ->
-              Counter.builder(NAME)
-                  .description("Cost of model calls made by workflows")
-                  .tag("gen_ai.response.model", answer.model())
-                  .tag("currency", cost.currency())
-                  .register(meters)
-                  .increment(cost.amount().doubleValue()));
+      registry.ifAvailable(meters ->
+          Counter.builder(NAME)
+              .description("Cost of model calls made by workflows")
+              .tag("gen_ai.response.model", answer.model())
+              .tag("currency", cost.currency())
+              .register(meters)
+              .increment(cost.amount().doubleValue()));
     }
   }
 }

@@ -53,25 +53,24 @@ final class DurableModel implements ChatModel {
 
   @Override
   public Flux<ChatResponse> stream(Prompt prompt) {
-    return Flux.defer(
-        () -> {
-          if (ModelCalls.areRecorded()) {
-            return Flux.just(
-                RecordedResponses.read(
-                    calls.askAloud(
-                        ModelStep.newMessages(prompt),
-                        chunkConsumer ->
-                            RecordedResponses.writeComplete(
-                                ModelStep.awaitFullResponse(
-                                    model.stream(resolveMedia(prompt)), chunkConsumer),
-                                withModelName(prompt),
-                                true))));
-          }
-          return shouldCountUsage()
-              ? ModelStep.countedStream(
-                  calls, withModelName(prompt), model.stream(resolveMedia(prompt)))
-              : model.plain().stream(prompt);
-        });
+    return Flux.defer(() -> {
+      if (ModelCalls.areRecorded()) {
+        return Flux.just(
+            RecordedResponses.read(
+                calls.askAloud(
+                    ModelStep.newMessages(prompt),
+                    chunkConsumer ->
+                        RecordedResponses.writeComplete(
+                            ModelStep.awaitFullResponse(
+                                model.stream(resolveMedia(prompt)), chunkConsumer),
+                            withModelName(prompt),
+                            true))));
+      }
+      return shouldCountUsage()
+          ? ModelStep.countedStream(
+              calls, withModelName(prompt), model.stream(resolveMedia(prompt)))
+          : model.plain().stream(prompt);
+    });
   }
 
   @Override

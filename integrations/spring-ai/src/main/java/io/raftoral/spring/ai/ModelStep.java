@@ -104,13 +104,12 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   static ChatResponse awaitFullResponse(Flux<ChatResponse> parts, Consumer<String> chunkConsumer) {
     AnswerParts aggregator = new AnswerParts();
     parts
-        .doOnNext(
-            part -> {
-              aggregator.add(part);
-              if (part.getResult() != null && part.getResult().getOutput().getText() != null) {
-                chunkConsumer.accept(part.getResult().getOutput().getText());
-              }
-            })
+        .doOnNext(part -> {
+          aggregator.add(part);
+          if (part.getResult() != null && part.getResult().getOutput().getText() != null) {
+            chunkConsumer.accept(part.getResult().getOutput().getText());
+          }
+        })
         .blockLast();
     return aggregator.whole();
   }
@@ -149,16 +148,13 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       Function<T, @Nullable ChatResponse> response,
       Prompt prompt,
       Consumer<ModelAnswer> usageRecorder) {
-    return Flux.defer(
-        () -> {
-          AnswerParts aggregator = new AnswerParts();
-          return parts
-              .doOnNext(part -> aggregator.add(response.apply(part)))
-              .doOnComplete(
-                  () ->
-                      countStreamed(
-                          RecordedResponses.write(aggregator.whole(), prompt), usageRecorder));
-        });
+    return Flux.defer(() -> {
+      AnswerParts aggregator = new AnswerParts();
+      return parts
+          .doOnNext(part -> aggregator.add(response.apply(part)))
+          .doOnComplete(() ->
+              countStreamed(RecordedResponses.write(aggregator.whole(), prompt), usageRecorder));
+    });
   }
 
   /** Fails a truncated stream, which counts against the budgets only if it reported its usage. */
@@ -188,13 +184,12 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       } else if (each instanceof ToolResponseMessage tools) {
         tools
             .getResponses()
-            .forEach(
-                response ->
-                    newMessages.add(
-                        ModelInput.ofTool(
-                            response.name(),
-                            response.id(),
-                            Objects.requireNonNullElse(response.responseData(), ""))));
+            .forEach(response ->
+                newMessages.add(
+                    ModelInput.ofTool(
+                        response.name(),
+                        response.id(),
+                        Objects.requireNonNullElse(response.responseData(), ""))));
       } else {
         newMessages.add(
             ModelInput.of(

@@ -119,26 +119,23 @@ final class ProviderModel implements ChatModel {
 
   @Override
   public ChatResponse call(Prompt prompt) {
-    return ModelCalls.countedByCaller(
-        () ->
-            ModelCalls.areRepeatedByCaller()
-                ? plain.call(prompt)
-                : modelWithoutRetries.call(withAttemptTimeout(prompt)));
+    return ModelCalls.countedByCaller(() ->
+        ModelCalls.areRepeatedByCaller()
+            ? plain.call(prompt)
+            : modelWithoutRetries.call(withAttemptTimeout(prompt)));
   }
 
   /** Chooses the model at subscription time, because that is when a stream sends its request. */
   @Override
   public Flux<ChatResponse> stream(Prompt prompt) {
-    return Flux.from(
-        subscriber ->
-            ModelCalls.countedByCaller(
-                () -> {
-                  (ModelCalls.areRepeatedByCaller()
-                          ? plain.stream(prompt)
-                          : modelWithoutRetries.stream(withAttemptTimeout(prompt)))
-                      .subscribe(subscriber);
-                  return subscriber;
-                }));
+    return Flux.from(subscriber ->
+        ModelCalls.countedByCaller(() -> {
+          (ModelCalls.areRepeatedByCaller()
+                  ? plain.stream(prompt)
+                  : modelWithoutRetries.stream(withAttemptTimeout(prompt)))
+              .subscribe(subscriber);
+          return subscriber;
+        }));
   }
 
   @Override

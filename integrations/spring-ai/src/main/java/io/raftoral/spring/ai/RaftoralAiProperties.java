@@ -101,30 +101,29 @@ record RaftoralAiProperties(
   /** Parses the prices. Model names may contain dots, so the price kind follows the last dot. */
   Prices knownPrices() {
     Map<String, Map<String, BigDecimal>> models = new TreeMap<>();
-    prices.forEach(
-        (name, price) -> {
-          int dot = name.lastIndexOf('.');
-          String priceKind = name.substring(dot + 1).replace("-", "").toLowerCase(Locale.ROOT);
-          if (dot < 1 || !PRICE_KINDS.contains(priceKind)) {
-            throw new ConfigurationException(
-                "raftoral.ai.prices."
-                    + name
-                    + " is not a price property: the name must end with .input, .output, .cache-read or .cache-write");
-          }
-          try {
-            models
-                .computeIfAbsent(name.substring(0, dot), any -> new HashMap<>())
-                .put(priceKind, new BigDecimal(price.strip()));
-          } catch (NumberFormatException noNumber) {
-            throw new ConfigurationException(
-                "raftoral.ai.prices."
-                    + name
-                    + " must be a number such as 0.25, and is \""
-                    + price
-                    + "\"",
-                noNumber);
-          }
-        });
+    prices.forEach((name, price) -> {
+      int dot = name.lastIndexOf('.');
+      String priceKind = name.substring(dot + 1).replace("-", "").toLowerCase(Locale.ROOT);
+      if (dot < 1 || !PRICE_KINDS.contains(priceKind)) {
+        throw new ConfigurationException(
+            "raftoral.ai.prices."
+                + name
+                + " is not a price property: the name must end with .input, .output, .cache-read or .cache-write");
+      }
+      try {
+        models
+            .computeIfAbsent(name.substring(0, dot), any -> new HashMap<>())
+            .put(priceKind, new BigDecimal(price.strip()));
+      } catch (NumberFormatException noNumber) {
+        throw new ConfigurationException(
+            "raftoral.ai.prices."
+                + name
+                + " must be a number such as 0.25, and is \""
+                + price
+                + "\"",
+            noNumber);
+      }
+    });
     return new Prices(
         currency,
         models.entrySet().stream()

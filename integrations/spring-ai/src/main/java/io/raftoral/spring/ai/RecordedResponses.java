@@ -161,10 +161,8 @@ final class RecordedResponses {
     return new ModelAnswer.Message(
         assistantMessage.getText(),
         assistantMessage.getToolCalls().stream()
-            .map(
-                each ->
-                    new ModelAnswer.ToolRequest(
-                        each.id(), each.type(), each.name(), each.arguments()))
+            .map(each ->
+                new ModelAnswer.ToolRequest(each.id(), each.type(), each.name(), each.arguments()))
             .toList(),
         generationMetadata.getFinishReason(),
         metadata,
@@ -229,17 +227,14 @@ final class RecordedResponses {
             before.role(),
             before
                 .message()
-                .change(
-                    text ->
-                        isAnswer || !text.equals(message.getText()) ? change.apply(text) : text),
+                .change(text ->
+                    isAnswer || !text.equals(message.getText()) ? change.apply(text) : text),
             before.results().stream()
-                .map(
-                    each ->
-                        // A result that has only media has no text.
-                        each.said() == null
-                            ? each
-                            : new Transcript.Result(
-                                each.id(), each.tool(), change.apply(each.said())))
+                .map(each ->
+                    // A result that has only media has no text.
+                    each.said() == null
+                        ? each
+                        : new Transcript.Result(each.id(), each.tool(), change.apply(each.said())))
                 .toList());
     return after.equals(before) ? message : message(after);
   }
@@ -298,10 +293,9 @@ final class RecordedResponses {
             .content(message.text())
             .toolCalls(
                 message.tools().stream()
-                    .map(
-                        each ->
-                            new AssistantMessage.ToolCall(
-                                each.id(), each.type(), each.name(), each.arguments()))
+                    .map(each ->
+                        new AssistantMessage.ToolCall(
+                            each.id(), each.type(), each.name(), each.arguments()))
                     .toList())
             .media(media)
             .build()
@@ -329,10 +323,9 @@ final class RecordedResponses {
             ToolResponseMessage.builder()
                 .responses(
                     entry.results().stream()
-                        .map(
-                            each ->
-                                new ToolResponseMessage.ToolResponse(
-                                    each.id(), each.tool(), each.said()))
+                        .map(each ->
+                            new ToolResponseMessage.ToolResponse(
+                                each.id(), each.tool(), each.said()))
                         .toList())
                 .build()
                 .getParts();

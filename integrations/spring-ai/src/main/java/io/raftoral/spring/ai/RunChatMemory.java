@@ -232,10 +232,9 @@ final class RunChatMemory implements ChatMemory {
   private static List<Message> changeAllExceptText(
       List<Message> messages, UnaryOperator<String> change) {
     return messages.stream()
-        .map(
-            each ->
-                RecordedResponses.change(
-                    each, text -> text.equals(each.getText()) ? text : change.apply(text)))
+        .map(each ->
+            RecordedResponses.change(
+                each, text -> text.equals(each.getText()) ? text : change.apply(text)))
         .toList();
   }
 

@@ -72,19 +72,18 @@ class AgentCrashTest {
     cluster
         .everyStepOf(SupportAgent::run, "s", "my money, please")
         .withRequests(client -> client.handle("s", String.class).signal("approve", "yes", "ada-1"))
-        .withCheck(
-            run -> {
-              Map<Integer, Long> calls =
-                  provider.requests().stream()
-                      .collect(
-                          Collectors.groupingBy(
-                              ScriptedRequest::turn, TreeMap::new, Collectors.counting()));
-              assertThat(calls.keySet()).hasSize(CALLS);
-              assertThat(calls.values().stream().mapToLong(each -> each - 1).sum())
-                  .as("repeated calls")
-                  .isLessThanOrEqualTo(1);
-              assertThat(shop.refunds()).isEqualTo(Map.of("refund-ada-1", 1_999));
-            })
+        .withCheck(run -> {
+          Map<Integer, Long> calls =
+              provider.requests().stream()
+                  .collect(
+                      Collectors.groupingBy(
+                          ScriptedRequest::turn, TreeMap::new, Collectors.counting()));
+          assertThat(calls.keySet()).hasSize(CALLS);
+          assertThat(calls.values().stream().mapToLong(each -> each - 1).sum())
+              .as("repeated calls")
+              .isLessThanOrEqualTo(1);
+          assertThat(shop.refunds()).isEqualTo(Map.of("refund-ada-1", 1_999));
+        })
         .survives(Disaster.LEADER_CRASH);
   }
 }

@@ -111,11 +111,10 @@ class CallStackMemoryIT {
       List<Long> storm = new ArrayList<>();
       await()
           .atMost(MAX_WAIT)
-          .until(
-              () -> {
-                storm.add(timeUnrelatedRun(client, "storm-" + storm.size()));
-                return haveFailed(ORDERS, 3);
-              });
+          .until(() -> {
+            storm.add(timeUnrelatedRun(client, "storm-" + storm.size()));
+            return haveFailed(ORDERS, 3);
+          });
       List<Sample> inOutage = sample("");
       System.out.printf(
           "An unrelated run's median is %d ms, against %d ms before. Load average %.1f. %s%n",
@@ -157,9 +156,8 @@ class CallStackMemoryIT {
   private static void awaitFailing(RaftoralClient client, int orders) {
     await()
         .atMost(MAX_WAIT)
-        .until(
-            () ->
-                client.failingSteps().stream().mapToLong(FailingStepGroup::count).sum() == orders);
+        .until(() ->
+            client.failingSteps().stream().mapToLong(FailingStepGroup::count).sum() == orders);
   }
 
   private void startOrders(

@@ -111,26 +111,22 @@ class ChangedLibraryTest {
   void theManualsAgentsPassTheStrictestLint() {
     NodeBuilder node = Raftoral.node("n1").lint(LintPolicy.parse("error"));
     DurableChat chat = DurableChat.DEFAULT;
-    assertThatCode(
-            () ->
-                node.register(
-                    SupportAgent.class, chat.clients(ChatClient.builder(model)), new Shop()))
+    assertThatCode(() ->
+            node.register(SupportAgent.class, chat.clients(ChatClient.builder(model)), new Shop()))
         .doesNotThrowAnyException();
-    assertThatCode(
-            () ->
-                node.register(
-                    TranscriptTest.Talk.class,
-                    chat.clients(ChatClient.builder(model)),
-                    DurableChat.DEFAULT.memory()))
+    assertThatCode(() ->
+            node.register(
+                TranscriptTest.Talk.class,
+                chat.clients(ChatClient.builder(model)),
+                DurableChat.DEFAULT.memory()))
         .doesNotThrowAnyException();
   }
 
   @Test
   void theLintChecksToolMethods() {
-    assertThatThrownBy(
-            () ->
-                SimulatedCluster.of(1)
-                    .register(Impure.class, DurableChat.DEFAULT.clients(ChatClient.builder(model))))
+    assertThatThrownBy(() ->
+            SimulatedCluster.of(1)
+                .register(Impure.class, DurableChat.DEFAULT.clients(ChatClient.builder(model))))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("System.currentTimeMillis()")
         .hasMessageContaining("Impure.time");

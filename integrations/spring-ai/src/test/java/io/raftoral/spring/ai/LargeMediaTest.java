@@ -279,9 +279,8 @@ class LargeMediaTest {
         new Talk.Question("and this one", new byte[0], media().put(IMAGE)));
     String last = provider.requests().getLast().body().toString();
     assertThat(List.of(first, second, IMAGE))
-        .allMatch(
-            each ->
-                last.contains("data:image/png;base64," + Base64.getEncoder().encodeToString(each)));
+        .allMatch(each ->
+            last.contains("data:image/png;base64," + Base64.getEncoder().encodeToString(each)));
   }
 
   @Test
@@ -314,12 +313,8 @@ class LargeMediaTest {
   @ParameterizedTest
   @ValueSource(strings = {"at length", "report", "own"})
   void aMissingStoreIsReportedWithoutRepeatingTheCall(String question) {
-    assertThatThrownBy(
-            () ->
-                talk(
-                    DurableChat.DEFAULT,
-                    SupportAgentTest.model(provider),
-                    Talk.Question.of(question)))
+    assertThatThrownBy(() ->
+            talk(DurableChat.DEFAULT, SupportAgentTest.model(provider), Talk.Question.of(question)))
         .hasMessageContainingAll("more than the 1048576", "Give all nodes a MediaStore");
     assertThat(provider.requests()).hasSize(1);
     assertThat(archive.calls.get()).isEqualTo(question.equals("at length") ? 0 : 1);

@@ -107,7 +107,8 @@ class McpToolsTest {
       case "tools/list" ->
           """
           {"tools": [{"name": "weather", "description": "How it will be",
-                      "inputSchema": {"type": "object", "properties": {"city": {"type": "string"}}}}]}""";
+                      "inputSchema": {"type": "object", "properties": {"city": {"type": "string"}}}}]}\
+          """;
       case "tools/call" -> {
         calls.add(request.at("/params/arguments/city").asString());
         yield "{\"content\": [{\"type\": \"text\", \"text\": \"rain\"}], \"isError\": false}";

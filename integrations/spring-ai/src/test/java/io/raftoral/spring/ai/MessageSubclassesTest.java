@@ -67,20 +67,18 @@ class MessageSubclassesTest {
   @Test
   void aTranscriptCannotInstantiateOtherClassesOrDropFields() {
     AssistantMessage base = new AssistantMessage("ok");
-    assertThatThrownBy(
-            () ->
-                MessageSubclasses.read(
-                    base, Map.of("class", MockProvider.class.getName(), "fields", Map.of())))
+    assertThatThrownBy(() ->
+            MessageSubclasses.read(
+                base, Map.of("class", MockProvider.class.getName(), "fields", Map.of())))
         .hasMessageContaining("cannot restore");
-    assertThatThrownBy(
-            () ->
-                MessageSubclasses.read(
-                    base,
-                    Map.of(
-                        "class",
-                        DeepSeekAssistantMessage.class.getName(),
-                        "fields",
-                        Map.of("removed", "x"))))
+    assertThatThrownBy(() ->
+            MessageSubclasses.read(
+                base,
+                Map.of(
+                    "class",
+                    DeepSeekAssistantMessage.class.getName(),
+                    "fields",
+                    Map.of("removed", "x"))))
         .hasMessageContaining("cannot restore");
   }
 }

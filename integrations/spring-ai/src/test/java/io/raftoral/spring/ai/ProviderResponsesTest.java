@@ -380,12 +380,11 @@ class ProviderResponsesTest {
 
   @Test
   void aMessageSubclassThatCannotBeRecordedIsRejected() {
-    assertThatThrownBy(
-            () ->
-                run(
-                    prompt -> new ChatResponse(List.of(new Generation(new OpaqueMessage()))),
-                    "client",
-                    1))
+    assertThatThrownBy(() ->
+            run(
+                prompt -> new ChatResponse(List.of(new Generation(new OpaqueMessage()))),
+                "client",
+                1))
         .hasMessageContainingAll(
             "ModelRefusedException", OpaqueMessage.class.getName(), "field state");
   }

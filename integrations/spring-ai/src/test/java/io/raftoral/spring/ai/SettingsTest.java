@@ -34,13 +34,12 @@ class SettingsTest {
 
   @Test
   void thereAreNoBudgetsByDefault() {
-    context.run(
-        started -> {
-          assertThat(started.getBean(DurableChat.class).models().budgets().run())
-              .isEqualTo(Budget.UNLIMITED);
-          assertThat(started.getBean(DurableChat.class).models().budgets().tenant()).isNull();
-          assertThat(started).doesNotHaveBean(WorkflowType.class);
-        });
+    context.run(started -> {
+      assertThat(started.getBean(DurableChat.class).models().budgets().run())
+          .isEqualTo(Budget.UNLIMITED);
+      assertThat(started.getBean(DurableChat.class).models().budgets().tenant()).isNull();
+      assertThat(started).doesNotHaveBean(WorkflowType.class);
+    });
   }
 
   @Test
@@ -56,21 +55,19 @@ class SettingsTest {
             "raftoral.ai.budget.run.cost=1.50",
             "raftoral.ai.budget.tenant.tokens=7",
             "raftoral.ai.budget.tenant.period=day")
-        .run(
-            started -> {
-              Budgets budgets = started.getBean(DurableChat.class).models().budgets();
-              assertThat(budgets.prices().currency()).isEqualTo("EUR");
-              assertThat(budgets.prices().models())
-                  .containsEntry(
-                      "openai/gpt-5", new Price(BigDecimal.ZERO, BigDecimal.ZERO, null, null))
-                  .containsEntry(
-                      "gpt-4.1",
-                      new Price(
-                          new BigDecimal("2"), new BigDecimal("8"), new BigDecimal("0.5"), null));
-              assertThat(budgets.run()).isEqualTo(new Budget(0, 0, new BigDecimal("1.50")));
-              assertThat(Objects.requireNonNull(budgets.tenant()).period()).isEqualTo(Period.DAY);
-              assertThat(started.getBean(WorkflowType.class)).isSameAs(TenantBudget.SPENDING);
-            });
+        .run(started -> {
+          Budgets budgets = started.getBean(DurableChat.class).models().budgets();
+          assertThat(budgets.prices().currency()).isEqualTo("EUR");
+          assertThat(budgets.prices().models())
+              .containsEntry(
+                  "openai/gpt-5", new Price(BigDecimal.ZERO, BigDecimal.ZERO, null, null))
+              .containsEntry(
+                  "gpt-4.1",
+                  new Price(new BigDecimal("2"), new BigDecimal("8"), new BigDecimal("0.5"), null));
+          assertThat(budgets.run()).isEqualTo(new Budget(0, 0, new BigDecimal("1.50")));
+          assertThat(Objects.requireNonNull(budgets.tenant()).period()).isEqualTo(Period.DAY);
+          assertThat(started.getBean(WorkflowType.class)).isSameAs(TenantBudget.SPENDING);
+        });
   }
 
   @Test
@@ -102,9 +99,8 @@ class SettingsTest {
   void invalidSettingsFailStartup(String property, String expectedMessage) {
     context
         .withPropertyValues(property)
-        .run(
-            failed ->
-                assertThat(failed.getStartupFailure()).hasStackTraceContaining(expectedMessage));
+        .run(failed ->
+            assertThat(failed.getStartupFailure()).hasStackTraceContaining(expectedMessage));
   }
 
   @ParameterizedTest
@@ -119,29 +115,28 @@ class SettingsTest {
     context
         .withPropertyValues(
             "raftoral.ai.media.directory=" + directory, "raftoral.limits.payload=" + limit)
-        .run(
-            started -> {
-              LargeMedia media = started.getBean(LargeMedia.class);
-              WorkflowType<Integer, Boolean> reader =
-                  WorkflowType.of(
-                      "reader",
-                      1,
-                      Integer.class,
-                      Boolean.class,
-                      (run, length) -> {
-                        try {
-                          return LargeMedia.isReference(
-                              (String)
-                                  ToolCalls.AT_MOST_ONCE.call(
-                                      "read", "{}", media, () -> ".".repeat(length)));
-                        } catch (MediaException beyondTheLimitOfSimulatedNodes) {
-                          return false;
-                        }
-                      });
-              try (VirtualCluster cluster =
-                  SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
-                assertThat(cluster.start(reader, "r", chars).result()).isEqualTo(isStored);
-              }
-            });
+        .run(started -> {
+          LargeMedia media = started.getBean(LargeMedia.class);
+          WorkflowType<Integer, Boolean> reader =
+              WorkflowType.of(
+                  "reader",
+                  1,
+                  Integer.class,
+                  Boolean.class,
+                  (run, length) -> {
+                    try {
+                      return LargeMedia.isReference(
+                          (String)
+                              ToolCalls.AT_MOST_ONCE.call(
+                                  "read", "{}", media, () -> ".".repeat(length)));
+                    } catch (MediaException beyondTheLimitOfSimulatedNodes) {
+                      return false;
+                    }
+                  });
+          try (VirtualCluster cluster =
+              SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
+            assertThat(cluster.start(reader, "r", chars).result()).isEqualTo(isStored);
+          }
+        });
   }
 }

@@ -189,16 +189,15 @@ public final class SpringTransactionScope implements TransactionScope {
   @SuppressWarnings("NullAway") // returns what the body does
   private static <T extends @Nullable Object> T execute(
       TransactionTemplate template, Callback<T> callback) {
-    return template.execute(
-        status -> {
-          try {
-            return callback.run(status);
-          } catch (RuntimeException unchecked) {
-            throw unchecked;
-          } catch (Exception checked) {
-            throw new CheckedExceptionWrapper(checked);
-          }
-        });
+    return template.execute(status -> {
+      try {
+        return callback.run(status);
+      } catch (RuntimeException unchecked) {
+        throw unchecked;
+      } catch (Exception checked) {
+        throw new CheckedExceptionWrapper(checked);
+      }
+    });
   }
 
   /**

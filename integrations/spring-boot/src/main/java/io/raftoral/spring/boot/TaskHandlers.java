@@ -57,21 +57,20 @@ public final class TaskHandlers {
       }
       Object bean = beans.getBean(name);
       annotatedMethods(target)
-          .forEach(
-              (method, annotation) -> {
-                TaskMethod handler = new TaskMethod(annotation.value(), bean, target, method);
-                TaskMethod existingHandler = methods.putIfAbsent(annotation.value(), handler);
-                if (existingHandler != null) {
-                  throw new ConfigurationException(
-                      "task "
-                          + annotation.value()
-                          + " has two handlers, "
-                          + existingHandler
-                          + " and "
-                          + handler
-                          + ": remove one");
-                }
-              });
+          .forEach((method, annotation) -> {
+            TaskMethod handler = new TaskMethod(annotation.value(), bean, target, method);
+            TaskMethod existingHandler = methods.putIfAbsent(annotation.value(), handler);
+            if (existingHandler != null) {
+              throw new ConfigurationException(
+                  "task "
+                      + annotation.value()
+                      + " has two handlers, "
+                      + existingHandler
+                      + " and "
+                      + handler
+                      + ": remove one");
+            }
+          });
     }
     return methods;
   }

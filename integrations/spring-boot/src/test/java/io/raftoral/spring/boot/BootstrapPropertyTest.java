@@ -53,17 +53,16 @@ class BootstrapPropertyTest {
               "raftoral.election-timeout=200ms",
               "raftoral.client.timeout=2s",
               "raftoral.data-dir=" + root.resolve("n1"))
-          .run(
-              context -> {
-                RaftoralNode node = context.getBean(RaftoralNode.class);
-                if (bootstraps) {
-                  await().atMost(Duration.ofMinutes(1)).until(() -> voter.health().term() > 0);
-                } else {
-                  assertThatThrownBy(() -> node.client().queues().list())
-                      .isInstanceOf(RefusedException.class);
-                  assertThat(node.health().term()).isZero();
-                }
-              });
+          .run(context -> {
+            RaftoralNode node = context.getBean(RaftoralNode.class);
+            if (bootstraps) {
+              await().atMost(Duration.ofMinutes(1)).until(() -> voter.health().term() > 0);
+            } else {
+              assertThatThrownBy(() -> node.client().queues().list())
+                  .isInstanceOf(RefusedException.class);
+              assertThat(node.health().term()).isZero();
+            }
+          });
     }
   }
 }

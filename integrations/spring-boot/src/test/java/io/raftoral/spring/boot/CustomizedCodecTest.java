@@ -47,13 +47,12 @@ class CustomizedCodecTest {
         .withBean(DataSource.class, () -> database)
         .withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(database))
         .withBean(NodeBuilderCustomizer.class, () -> node -> node.register(echo).valueCodec(codec))
-        .run(
-            context -> {
-              assertThat(context.getBean(RaftoralClient.class).start(echo, "e", "x").result())
-                  .isEqualTo("x");
-              Awaitility.await()
-                  .atMost(Duration.ofMinutes(1))
-                  .until(() -> log.getAll().contains("unencrypted in the database"));
-            });
+        .run(context -> {
+          assertThat(context.getBean(RaftoralClient.class).start(echo, "e", "x").result())
+              .isEqualTo("x");
+          Awaitility.await()
+              .atMost(Duration.ofMinutes(1))
+              .until(() -> log.getAll().contains("unencrypted in the database"));
+        });
   }
 }

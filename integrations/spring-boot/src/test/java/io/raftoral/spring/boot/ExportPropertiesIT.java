@@ -52,29 +52,27 @@ class ExportPropertiesIT {
               "raftoral.export.json-lines.directory=" + directory)
           .withBean(DataSource.class, () -> database)
           .withBean("audit", HistoryExporter.class, () -> exportedRuns::addAll)
-          .run(
-              context -> {
-                RaftoralClient client = context.getBean(RaftoralClient.class);
-                client.start(ECHO, "e", "hello").result();
-                // Deleting a run waits until every exporter has exported it.
-                assertThat(client.delete("e")).isTrue();
-                assertThat(exportedRuns).extracting(FinishedRun::workflowId).containsOnly("e");
-                assertThat(ObjectStore.directory(directory).list("runs/", "", 9)).hasSize(1);
-                assertThat(
-                        new JdbcTemplate(database)
-                            .queryForList("SELECT workflow_id FROM raftoral_runs", String.class))
-                    .containsExactly("e");
-              });
+          .run(context -> {
+            RaftoralClient client = context.getBean(RaftoralClient.class);
+            client.start(ECHO, "e", "hello").result();
+            // Deleting a run waits until every exporter has exported it.
+            assertThat(client.delete("e")).isTrue();
+            assertThat(exportedRuns).extracting(FinishedRun::workflowId).containsOnly("e");
+            assertThat(ObjectStore.directory(directory).list("runs/", "", 9)).hasSize(1);
+            assertThat(
+                    new JdbcTemplate(database)
+                        .queryForList("SELECT workflow_id FROM raftoral_runs", String.class))
+                .containsExactly("e");
+          });
     }
   }
 
   @Test
   void theJdbcExporterNeedsADataSource() {
     application()
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasStackTraceContaining("needs a single or primary DataSource"));
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("needs a single or primary DataSource"));
   }
 }

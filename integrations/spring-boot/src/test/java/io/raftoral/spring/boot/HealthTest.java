@@ -72,19 +72,16 @@ class HealthTest {
   @Test
   void aNodeThatHasCaughtUpIsReady() {
     application("raftoral.peers.n1=127.0.0.1:0")
-        .run(
-            context -> {
-              applicationIsUp(context);
-              while (!health(context, "readinessStateHealthIndicator")
-                  .getStatus()
-                  .equals(Status.UP)) {
-                Thread.onSpinWait();
-              }
-              assertThat(health(context, "raftoralHealthIndicator").getDetails())
-                  .containsEntry("role", "leader")
-                  .containsEntry("leader", "n1")
-                  .containsEntry("blockedRuns", 0L);
-            });
+        .run(context -> {
+          applicationIsUp(context);
+          while (!health(context, "readinessStateHealthIndicator").getStatus().equals(Status.UP)) {
+            Thread.onSpinWait();
+          }
+          assertThat(health(context, "raftoralHealthIndicator").getDetails())
+              .containsEntry("role", "leader")
+              .containsEntry("leader", "n1")
+              .containsEntry("blockedRuns", 0L);
+        });
   }
 
   @Test
@@ -99,14 +96,13 @@ class HealthTest {
             "raftoral.bootstrap=never",
             "raftoral.bootstrap-wait=0s",
             "raftoral.client.timeout=500ms")
-        .run(
-            context -> {
-              RaftoralNode node = context.getBean(RaftoralNode.class);
-              assertThat(node.address()).isEqualTo(overriddenAddress);
-              assertThatThrownBy(() -> node.client().queues().list())
-                  .isInstanceOf(RefusedException.class);
-              assertThat(node.health().term()).isZero();
-            });
+        .run(context -> {
+          RaftoralNode node = context.getBean(RaftoralNode.class);
+          assertThat(node.address()).isEqualTo(overriddenAddress);
+          assertThatThrownBy(() -> node.client().queues().list())
+              .isInstanceOf(RefusedException.class);
+          assertThat(node.health().term()).isZero();
+        });
   }
 
   static final class Printer {
@@ -121,28 +117,25 @@ class HealthTest {
     String address = "127.0.0.1:" + FreePorts.next();
     ApplicationContextRunner client =
         application("raftoral.mode=client", "raftoral.client.addresses=" + address);
-    client.run(
-        withoutWorker -> {
-          applicationIsUp(withoutWorker);
-          assertThat(readiness(withoutWorker)).isEqualTo(Status.UP);
-        });
+    client.run(withoutWorker -> {
+      applicationIsUp(withoutWorker);
+      assertThat(readiness(withoutWorker)).isEqualTo(Status.UP);
+    });
     client
         .withBean(Printer.class)
-        .run(
-            worker -> {
-              applicationIsUp(worker);
-              assertThat(readiness(worker)).isEqualTo(Status.OUT_OF_SERVICE);
-              application(
-                      "raftoral.peers.n1=" + address,
-                      "raftoral.listen=" + address,
-                      "raftoral.kubernetes.managed=true")
-                  .run(
-                      _ ->
-                          await()
-                              .atMost(Duration.ofMinutes(1))
-                              .until(() -> readiness(worker).equals(Status.UP)));
-              assertThat(readiness(worker)).as("after the node has stopped").isEqualTo(Status.UP);
-            });
+        .run(worker -> {
+          applicationIsUp(worker);
+          assertThat(readiness(worker)).isEqualTo(Status.OUT_OF_SERVICE);
+          application(
+                  "raftoral.peers.n1=" + address,
+                  "raftoral.listen=" + address,
+                  "raftoral.kubernetes.managed=true")
+              .run(_ ->
+                  await()
+                      .atMost(Duration.ofMinutes(1))
+                      .until(() -> readiness(worker).equals(Status.UP)));
+          assertThat(readiness(worker)).as("after the node has stopped").isEqualTo(Status.UP);
+        });
   }
 
   private static Status readiness(ApplicationContext context) {
@@ -152,12 +145,11 @@ class HealthTest {
   @Test
   void aNodeInSafeModeIsDown() {
     application("raftoral.peers.n1=127.0.0.1:0", "raftoral.safe-mode=true")
-        .run(
-            context -> {
-              Health health = health(context, "raftoralHealthIndicator");
-              assertThat(health.getStatus()).isEqualTo(Status.DOWN);
-              assertThat(String.valueOf(health.getDetails().get("problems"))).contains("safe-mode");
-            });
+        .run(context -> {
+          Health health = health(context, "raftoralHealthIndicator");
+          assertThat(health.getStatus()).isEqualTo(Status.DOWN);
+          assertThat(String.valueOf(health.getDetails().get("problems"))).contains("safe-mode");
+        });
   }
 
   private static RaftoralNode nodeWith(String kind, NodeProblem.Severity severity) {
@@ -217,17 +209,15 @@ class HealthTest {
     }
     application(
             "raftoral.peers.n1=127.0.0.1:" + port, "raftoral.peers.n2=127.0.0.1:" + unreachablePort)
-        .run(
-            context -> {
-              applicationIsUp(context);
-              assertThat(health(context, "readinessStateHealthIndicator").getStatus())
-                  .isEqualTo(Status.OUT_OF_SERVICE);
-              assertThat(health(context, "livenessStateHealthIndicator").getStatus())
-                  .isEqualTo(Status.UP);
-              assertThat(health(context, "raftoralHealthIndicator").getStatus())
-                  .isEqualTo(Status.UP);
-              assertThat(health(context, "raftoralHealthIndicator").getDetails())
-                  .containsEntry("leader", "none");
-            });
+        .run(context -> {
+          applicationIsUp(context);
+          assertThat(health(context, "readinessStateHealthIndicator").getStatus())
+              .isEqualTo(Status.OUT_OF_SERVICE);
+          assertThat(health(context, "livenessStateHealthIndicator").getStatus())
+              .isEqualTo(Status.UP);
+          assertThat(health(context, "raftoralHealthIndicator").getStatus()).isEqualTo(Status.UP);
+          assertThat(health(context, "raftoralHealthIndicator").getDetails())
+              .containsEntry("leader", "none");
+        });
   }
 }

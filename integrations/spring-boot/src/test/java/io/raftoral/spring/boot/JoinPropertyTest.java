@@ -37,13 +37,12 @@ class JoinPropertyTest {
               "raftoral.peers=n1=" + first + ",n2=" + second,
               "raftoral.join=" + first,
               "raftoral.data-dir=" + root.resolve("n2"))
-          .run(
-              context -> {
-                assertThat(context).hasNotFailed();
-                RaftoralNode node = context.getBean(RaftoralNode.class);
-                assertThat(node.address()).isEqualTo(second);
-                await().atMost(Duration.ofMinutes(1)).until(() -> node.health().caughtUp());
-              });
+          .run(context -> {
+            assertThat(context).hasNotFailed();
+            RaftoralNode node = context.getBean(RaftoralNode.class);
+            assertThat(node.address()).isEqualTo(second);
+            await().atMost(Duration.ofMinutes(1)).until(() -> node.health().caughtUp());
+          });
     }
   }
 }

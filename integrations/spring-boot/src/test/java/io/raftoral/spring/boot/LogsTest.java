@@ -44,11 +44,10 @@ class LogsTest {
                     .withTimeout(Duration.ofMinutes(1))
                     .call();
                 run.all(
-                    List.<Callable<String>>of(
-                        () ->
-                            run.sideEffect("ship", String.class, call -> log("beside"))
-                                .withTimeout(Duration.ofMinutes(1))
-                                .call()));
+                    List.<Callable<String>>of(() ->
+                        run.sideEffect("ship", String.class, call -> log("beside"))
+                            .withTimeout(Duration.ofMinutes(1))
+                            .call()));
                 return log("after");
               })
           .withQuery("state", String.class, (run, none) -> logAndLeakMdcEntry("query"));

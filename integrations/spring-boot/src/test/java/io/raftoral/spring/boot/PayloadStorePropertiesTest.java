@@ -20,9 +20,8 @@ class PayloadStorePropertiesTest {
   @Test
   void thereIsNoStoreByDefault() {
     application()
-        .run(
-            context ->
-                assertThat(context.getBeanProvider(PayloadStore.class).getIfAvailable()).isNull());
+        .run(context ->
+            assertThat(context.getBeanProvider(PayloadStore.class).getIfAvailable()).isNull());
   }
 
   @Test
@@ -37,22 +36,20 @@ class PayloadStorePropertiesTest {
             "threshold=2KB",
             "max-value-size=8MB",
             "backup-window=3d")
-        .run(
-            context -> {
-              PayloadStore store = context.getBean(PayloadStore.class);
-              assertThat(store.objects()).hasToString("s3://shop/prod/");
-              assertThat(store.thresholdBytes()).isEqualTo(2048);
-              assertThat(store.maxValueBytes()).isEqualTo(8 << 20);
-              assertThat(store.backupWindow()).isEqualTo(Duration.ofDays(3));
-            });
+        .run(context -> {
+          PayloadStore store = context.getBean(PayloadStore.class);
+          assertThat(store.objects()).hasToString("s3://shop/prod/");
+          assertThat(store.thresholdBytes()).isEqualTo(2048);
+          assertThat(store.maxValueBytes()).isEqualTo(8 << 20);
+          assertThat(store.backupWindow()).isEqualTo(Duration.ofDays(3));
+        });
   }
 
   @Test
   void incompleteOrExcessiveSettingsFailTheStart() {
     application("s3.prefix=prod")
-        .run(
-            context ->
-                assertThat(context).getFailure().hasMessageContaining("s3.bucket is not set"));
+        .run(context ->
+            assertThat(context).getFailure().hasMessageContaining("s3.bucket is not set"));
     application("directory=values", "max-value-size=5GB")
         .run(
             context -> assertThat(context).getFailure().hasMessageContaining("maximum value size"));

@@ -28,15 +28,14 @@ class PayloadStoreWiringIT {
         .withPropertyValues(
             "raftoral.node=n1", "raftoral.peers.n1=127.0.0.1:0", "raftoral.data-dir=" + data)
         .withBean("echo", WorkflowType.class, () -> ECHO)
-        .run(
-            node -> {
-              assertEchoes(node.getBean(RaftoralClient.class), "embedded");
-              application
-                  .withPropertyValues(
-                      "raftoral.mode=client",
-                      "raftoral.client.addresses=" + node.getBean(RaftoralNode.class).address())
-                  .run(remote -> assertEchoes(remote.getBean(RaftoralClient.class), "remote"));
-            });
+        .run(node -> {
+          assertEchoes(node.getBean(RaftoralClient.class), "embedded");
+          application
+              .withPropertyValues(
+                  "raftoral.mode=client",
+                  "raftoral.client.addresses=" + node.getBean(RaftoralNode.class).address())
+              .run(remote -> assertEchoes(remote.getBean(RaftoralClient.class), "remote"));
+        });
   }
 
   private static void assertEchoes(RaftoralClient client, String id) {

@@ -82,30 +82,25 @@ class RaftoralAutoConfigurationTest {
   void startupFailsWithoutAClusterName() {
     application()
         .withPropertyValues("spring.application.name=")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure())).contains("Set raftoral.cluster"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure())).contains("Set raftoral.cluster"));
   }
 
   @Test
   void accessControlThatCannotBeEnforcedStopsTheApplication() {
     application()
         .withPropertyValues("raftoral.access-file=access")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure())).contains("access file needs TLS"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure())).contains("access file needs TLS"));
     application()
         .withPropertyValues("raftoral.access-file=")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("raftoral.access-file is empty"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("raftoral.access-file is empty"));
     application()
         .withPropertyValues("raftoral.console=127.0.0.1:0", "raftoral.console-tls=no-certificates")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("console", "no-certificates"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure())).contains("console", "no-certificates"));
   }
 
   @Test
@@ -114,9 +109,8 @@ class RaftoralAutoConfigurationTest {
       String address = "127.0.0.1:" + occupiedSocket.getLocalPort();
       application()
           .withPropertyValues("raftoral.console=" + address)
-          .run(
-              context ->
-                  assertThat(advice(context.getStartupFailure())).contains("console", address));
+          .run(context ->
+              assertThat(advice(context.getStartupFailure())).contains("console", address));
     }
   }
 
@@ -125,55 +119,49 @@ class RaftoralAutoConfigurationTest {
     // Only the RocksDB log store keeps this file.
     Path marker = directory.resolve("log.newest");
     application()
-        .run(
-            context -> {
-              // A linearizable read needs a leader, which has synced its log.
-              context.getBean(RaftoralClient.class).queues().list();
-              assertThat(marker).exists();
-            });
+        .run(context -> {
+          // A linearizable read needs a leader, which has synced its log.
+          context.getBean(RaftoralClient.class).queues().list();
+          assertThat(marker).exists();
+        });
     application()
         .withPropertyValues("raftoral.log-store=segments")
         .run(context -> assertThat(context).hasNotFailed());
     assertThat(marker).doesNotExist();
     application()
-        .run(
-            context ->
-                assertThat(context.getBean(RaftoralClient.class).queues().list()).isNotNull());
+        .run(context ->
+            assertThat(context.getBean(RaftoralClient.class).queues().list()).isNotNull());
     assertThat(marker).as("an existing directory keeps its store").doesNotExist();
     application()
         .withPropertyValues("raftoral.log-store=paper")
-        .run(
-            context ->
-                assertThat(context).getFailure().hasStackTraceContaining("raftoral.log-store"));
+        .run(context ->
+            assertThat(context).getFailure().hasStackTraceContaining("raftoral.log-store"));
   }
 
   @Test
   void thePropertyEnablesOwnershipOnEveryNode() {
     application()
         .withPropertyValues("raftoral.owners=every-node", "raftoral.labels=gpu,eu")
-        .run(
-            context -> {
-              assertThat(context.getBean(RaftoralProperties.class).owners())
-                  .isSameAs(Owners.EVERY_NODE);
-              assertThat(context.getBean(RaftoralProperties.class).labels())
-                  .containsExactly("gpu", "eu");
-            });
+        .run(context -> {
+          assertThat(context.getBean(RaftoralProperties.class).owners())
+              .isSameAs(Owners.EVERY_NODE);
+          assertThat(context.getBean(RaftoralProperties.class).labels())
+              .containsExactly("gpu", "eu");
+        });
     application()
         .withPropertyValues("raftoral.owners=all")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("raftoral.owners", "\"leader\" or \"every-node\"", "\"all\""));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("raftoral.owners", "\"leader\" or \"every-node\"", "\"all\""));
   }
 
   @Test
   void theMemoryBudgetReachesTheNode() {
     application()
         .withPropertyValues("raftoral.limits.run-memory=2KB")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("must be at least 1048576, but is 2048"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("must be at least 1048576, but is 2048"));
   }
 
   @Test
@@ -181,10 +169,9 @@ class RaftoralAutoConfigurationTest {
     application().run(context -> assertThat(context).hasNotFailed());
     application()
         .withPropertyValues("spring.application.name=store")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("Set raftoral.cluster=shop on every node"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("Set raftoral.cluster=shop on every node"));
   }
 
   /**
@@ -203,25 +190,23 @@ class RaftoralAutoConfigurationTest {
 
   private ApplicationContextRunner withEnvironment(Map<String, Object> variables) {
     return application()
-        .withInitializer(
-            context ->
-                context
-                    .getEnvironment()
-                    .getPropertySources()
-                    .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables)));
+        .withInitializer(context ->
+            context
+                .getEnvironment()
+                .getPropertySources()
+                .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables)));
   }
 
   @Test
   void peersMergedFromSeveralPropertySourcesCannotBootstrapACluster() {
     withEnvironmentPeers("SHOP0", "SHOP1", "SHOP2")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains(
-                        "a cluster of 4 nodes",
-                        "n1 from test",
-                        "shop0, shop1, shop2 from systemEnvironment",
-                        "in one of these sources"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains(
+                    "a cluster of 4 nodes",
+                    "n1 from test",
+                    "shop0, shop1, shop2 from systemEnvironment",
+                    "in one of these sources"));
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -229,9 +214,8 @@ class RaftoralAutoConfigurationTest {
   void aPropertySourceThatListsAllPeersMayOverrideAddresses() {
     withEnvironmentPeers("N1").run(context -> assertThat(context).hasNotFailed());
     withEnvironmentPeers("N1", "N2")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure())).doesNotContain("property sources"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure())).doesNotContain("property sources"));
   }
 
   /** The CLI reads this variable, so a shell may pass it to the application too. */
@@ -239,20 +223,18 @@ class RaftoralAutoConfigurationTest {
   void aPeersStringThatSpringIgnoresPreventsBootstrap() {
     withEnvironment(Map.of("RAFTORAL_PEERS", "n1=127.0.0.1:7101,n2=127.0.0.1:7102"))
         .withPropertyValues("raftoral.peers.n1=127.0.0.1:7101")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("a single string in systemEnvironment", "[n1]"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("a single string in systemEnvironment", "[n1]"));
   }
 
   @Test
   void peersCanBeOneStringInTheCliFormat() {
     withPeersString("n1=127.0.0.1:0").run(context -> assertThat(context).hasNotFailed());
     withPeersString("n1=127.0.0.1:7101,127.0.0.1:7102")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("\"127.0.0.1:7102\" is not name=host:port", "raftoral.peers"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("\"127.0.0.1:7102\" is not name=host:port", "raftoral.peers"));
     withPeersString("n1=127.0.0.1:7101 n1=127.0.0.1:7102")
         .run(context -> assertThat(advice(context.getStartupFailure())).contains("names n1 twice"));
   }
@@ -261,19 +243,17 @@ class RaftoralAutoConfigurationTest {
   void aNodeMissingFromThePeersFailsAndListsThem() {
     application()
         .withPropertyValues("raftoral.node=N1")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("\"N1\"", "[n1]", "lower case"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("\"N1\"", "[n1]", "lower case"));
   }
 
   @Test
   void anUnexpandedHomeDirectoryIsRejected() {
     application()
         .withPropertyValues("raftoral.data-dir=~/data")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure())).contains("${user.home}/data"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure())).contains("${user.home}/data"));
   }
 
   @Test
@@ -300,22 +280,20 @@ class RaftoralAutoConfigurationTest {
             "raftoral.dataDir=" + directory,
             "raftoral.transactions.create-tables=true",
             "raftoral.own.thing=1")
-        .run(
-            context ->
-                assertThat(SettingChecks.of(context.getEnvironment()))
-                    // Ignore warnings about the system properties that the build sets.
-                    .filteredOn(
-                        each ->
-                            System.getProperties().stringPropertyNames().stream()
-                                .noneMatch(each::startsWith))
-                    .extracting(each -> each.replaceAll(" \\(.*?\\)", ""))
-                    .containsExactlyInAnyOrder(
-                        "raftoral.retension is not a Raftoral property, and is ignored: write raftoral.retention",
-                        "raftoral.encryption-key is not a Raftoral property, and is ignored: write raftoral.encryption-keys",
-                        "raftoral.retention=1M means minutes, not months: write 30d, or 1m for minutes",
-                        "raftoral.retention-rules[0].period=6M means minutes, not months: write 180d, or 6m for minutes",
-                        "raftoral.own.thing is not a Raftoral property, and is ignored",
-                        "raftoral.client.timeout=30000 has no unit, and means milliseconds: write one, as in 30s or 30d"));
+        .run(context ->
+            assertThat(SettingChecks.of(context.getEnvironment()))
+                // Ignore warnings about the system properties that the build sets.
+                .filteredOn(each ->
+                    System.getProperties().stringPropertyNames().stream()
+                        .noneMatch(each::startsWith))
+                .extracting(each -> each.replaceAll(" \\(.*?\\)", ""))
+                .containsExactlyInAnyOrder(
+                    "raftoral.retension is not a Raftoral property, and is ignored: write raftoral.retention",
+                    "raftoral.encryption-key is not a Raftoral property, and is ignored: write raftoral.encryption-keys",
+                    "raftoral.retention=1M means minutes, not months: write 30d, or 1m for minutes",
+                    "raftoral.retention-rules[0].period=6M means minutes, not months: write 180d, or 6m for minutes",
+                    "raftoral.own.thing is not a Raftoral property, and is ignored",
+                    "raftoral.client.timeout=30000 has no unit, and means milliseconds: write one, as in 30s or 30d"));
   }
 
   @Test
@@ -333,16 +311,14 @@ class RaftoralAutoConfigurationTest {
         .run(context -> assertThat(context).hasNotFailed());
     application()
         .withPropertyValues(rule + "status=running", rule + "period=30d")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("finished runs, not to status RUNNING"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("finished runs, not to status RUNNING"));
     application()
         .withPropertyValues(rule + "type=Checkout")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("raftoral.retention-rules needs a period"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("raftoral.retention-rules needs a period"));
   }
 
   /** A cluster that was already bootstrapped with merged peers must still start. */
@@ -351,21 +327,19 @@ class RaftoralAutoConfigurationTest {
     withEnvironmentPeers().run(context -> assertThat(context).hasNotFailed());
     // The peers must still match those stored in the directory.
     withEnvironmentPeers("N2")
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("n2")
-                    .doesNotContain("property sources"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("n2")
+                .doesNotContain("property sources"));
   }
 
   @Test
   void fieldInjectionIntoAWorkflowIsRejectedWithTheFix() {
     application()
         .withPropertyValues("raftoral.workflows.packages=" + Injected.class.getPackageName())
-        .run(
-            context ->
-                assertThat(advice(context.getStartupFailure()))
-                    .contains("field bank: inject a Runnable through the constructor"));
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()))
+                .contains("field bank: inject a Runnable through the constructor"));
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -399,13 +373,12 @@ class RaftoralAutoConfigurationTest {
         .withUserConfiguration(GreetingBeans.class)
         .withPropertyValues(
             "raftoral.workflows.packages=" + Greeting.class.getPackageName(), "whom=world")
-        .run(
-            context -> {
-              RaftoralClient client = context.getBean(RaftoralClient.class);
-              assertThat(client.start(Greeting::run, "g").result()).isEqualTo("hello, world");
-              assertThat(client.start("Echo", "e", "\"x\"").result()).isEqualTo("\"x\"");
-              assertThat(client.start("More", "m", "\"x\"").result()).isEqualTo("\"x!\"");
-            });
+        .run(context -> {
+          RaftoralClient client = context.getBean(RaftoralClient.class);
+          assertThat(client.start(Greeting::run, "g").result()).isEqualTo("hello, world");
+          assertThat(client.start("Echo", "e", "\"x\"").result()).isEqualTo("\"x\"");
+          assertThat(client.start("More", "m", "\"x\"").result()).isEqualTo("\"x!\"");
+        });
   }
 
   @Test
@@ -421,25 +394,20 @@ class RaftoralAutoConfigurationTest {
             new StaticListableBeanFactory().getBeanProvider(Runnable.class));
     scanning
         .withBean(WorkflowType.class, () -> type.withOldRules(OldRules.EDITION_2))
-        .run(
-            context ->
-                assertThat(
-                        context
-                            .getBean(RaftoralClient.class)
-                            .start(Greeting::run, "stored")
-                            .result())
-                    .isEqualTo("hello, Ann"));
+        .run(context ->
+            assertThat(
+                    context.getBean(RaftoralClient.class).start(Greeting::run, "stored").result())
+                .isEqualTo("hello, Ann"));
 
     scanning
         .withBean(WorkflowType.class, type::withDefaultRetriesAccepted)
-        .run(
-            context -> {
-              assertThat(context.getBean(Workflows.class).types())
-                  .singleElement()
-                  .matches(WorkflowType::acceptsDefaultRetries);
-              assertThat(context.getBean(RaftoralClient.class).start(Greeting::run, "new").result())
-                  .isEqualTo("hello, Ann");
-            });
+        .run(context -> {
+          assertThat(context.getBean(Workflows.class).types())
+              .singleElement()
+              .matches(WorkflowType::acceptsDefaultRetries);
+          assertThat(context.getBean(RaftoralClient.class).start(Greeting::run, "new").result())
+              .isEqualTo("hello, Ann");
+        });
   }
 
   /** Records whether the node is usable during bean initialization and destruction. */
@@ -475,15 +443,14 @@ class RaftoralAutoConfigurationTest {
     LifecycleProbe.OBSERVATIONS.clear();
     application()
         .withBean(LifecycleProbe.class)
-        .run(
-            context -> {
-              context.getBean(LifecycleProbe.class).recordState("running");
-              // Spring stops and restarts a cached test context in the same way.
-              context.stop();
-              context.getBean(LifecycleProbe.class).recordState("stopped");
-              context.start();
-              context.getBean(LifecycleProbe.class).recordState("again");
-            });
+        .run(context -> {
+          context.getBean(LifecycleProbe.class).recordState("running");
+          // Spring stops and restarts a cached test context in the same way.
+          context.stop();
+          context.getBean(LifecycleProbe.class).recordState("stopped");
+          context.start();
+          context.getBean(LifecycleProbe.class).recordState("again");
+        });
     assertThat(LifecycleProbe.OBSERVATIONS)
         .containsExactly(
             "made no node", "running 1", "stopped no node", "again 1", "destroyed no node");
@@ -492,27 +459,25 @@ class RaftoralAutoConfigurationTest {
   @Test
   void aClientConnectsToRemoteNodesAndNeedsNeitherEngineNorStore() {
     application()
-        .run(
-            service -> {
-              String address = service.getBean(RaftoralNode.class).address();
-              application()
-                  .withConfiguration(
-                      AutoConfigurations.of(
-                          RaftoralHealthAutoConfiguration.class,
-                          RaftoralMetricsAutoConfiguration.class))
-                  .withClassLoader(
-                      new FilteredClassLoader(
-                          "io.raftoral.workflow.internal.node",
-                          "io.raftoral.workflow.internal.metrics",
-                          "org.rocksdb"))
-                  .withPropertyValues("raftoral.mode=client", "raftoral.peers.n1=" + address)
-                  .run(
-                      context -> {
-                        assertThat(context).doesNotHaveBean(RaftoralNode.class);
-                        assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
-                            .hasSize(1);
-                      });
-            });
+        .run(service -> {
+          String address = service.getBean(RaftoralNode.class).address();
+          application()
+              .withConfiguration(
+                  AutoConfigurations.of(
+                      RaftoralHealthAutoConfiguration.class,
+                      RaftoralMetricsAutoConfiguration.class))
+              .withClassLoader(
+                  new FilteredClassLoader(
+                      "io.raftoral.workflow.internal.node",
+                      "io.raftoral.workflow.internal.metrics",
+                      "org.rocksdb"))
+              .withPropertyValues("raftoral.mode=client", "raftoral.peers.n1=" + address)
+              .run(context -> {
+                assertThat(context).doesNotHaveBean(RaftoralNode.class);
+                assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
+                    .hasSize(1);
+              });
+        });
   }
 
   @Test
@@ -520,21 +485,18 @@ class RaftoralAutoConfigurationTest {
     application()
         .withConfiguration(AutoConfigurations.of(RaftoralMetricsAutoConfiguration.class))
         .withBean(SimpleMeterRegistry.class)
-        .run(
-            context -> {
-              SimpleMeterRegistry registry = context.getBean(SimpleMeterRegistry.class);
-              context.getBean(RaftoralClient.class).clusterStatus();
-              double term =
-                  registry.get("raftoral.raft.term").tag("cluster", "shop").gauge().value();
-              context.stop();
-              context.start();
-              await()
-                  .atMost(Duration.ofSeconds(60))
-                  .untilAsserted(
-                      () ->
-                          assertThat(registry.get("raftoral.raft.term").gauge().value())
-                              .isGreaterThan(term));
-            });
+        .run(context -> {
+          SimpleMeterRegistry registry = context.getBean(SimpleMeterRegistry.class);
+          context.getBean(RaftoralClient.class).clusterStatus();
+          double term = registry.get("raftoral.raft.term").tag("cluster", "shop").gauge().value();
+          context.stop();
+          context.start();
+          await()
+              .atMost(Duration.ofSeconds(60))
+              .untilAsserted(() ->
+                  assertThat(registry.get("raftoral.raft.term").gauge().value())
+                      .isGreaterThan(term));
+        });
   }
 
   @Test
@@ -543,11 +505,10 @@ class RaftoralAutoConfigurationTest {
     List<String> observed = new CopyOnWriteArrayList<>();
     registry
         .observationConfig()
-        .observationHandler(
-            context -> {
-              observed.add(context.getName());
-              return false;
-            });
+        .observationHandler(context -> {
+          observed.add(context.getName());
+          return false;
+        });
     application()
         .withConfiguration(AutoConfigurations.of(RaftoralTracingAutoConfiguration.class))
         .withBean(ObservationRegistry.class, () -> registry)
@@ -563,12 +524,11 @@ class RaftoralAutoConfigurationTest {
                         run.sideEffect("charge", String.class, call -> "receipt")
                             .withTimeout(Duration.ofMinutes(1))
                             .call()))
-        .run(
-            context -> {
-              assertThat(context.getBean(RaftoralClient.class).start("Order", "o", "\"\"").result())
-                  .isEqualTo("\"receipt\"");
-              assertThat(observed).contains("raftoral.start", "raftoral.effect");
-            });
+        .run(context -> {
+          assertThat(context.getBean(RaftoralClient.class).start("Order", "o", "\"\"").result())
+              .isEqualTo("\"receipt\"");
+          assertThat(observed).contains("raftoral.start", "raftoral.effect");
+        });
   }
 
   @Test
@@ -579,23 +539,19 @@ class RaftoralAutoConfigurationTest {
     ApplicationContextRunner client =
         withBundle(authority.issue(CertificateIdentity.client("shop", "tester"), DAY));
     node.withPropertyValues("raftoral.data-dir=" + directory.resolve("data"))
-        .run(
-            service -> {
-              String address = "raftoral.peers.n1=" + service.getBean(RaftoralNode.class).address();
-              client
-                  .withPropertyValues("raftoral.mode=client", address)
-                  .run(
-                      context ->
-                          assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
-                              .hasSize(1));
-              application()
-                  .withPropertyValues("raftoral.mode=client", "raftoral.client.timeout=1s", address)
-                  .run(
-                      context ->
-                          assertThatThrownBy(
-                                  () -> context.getBean(RaftoralClient.class).clusterStatus())
-                              .isInstanceOf(RaftoralException.class));
-            });
+        .run(service -> {
+          String address = "raftoral.peers.n1=" + service.getBean(RaftoralNode.class).address();
+          client
+              .withPropertyValues("raftoral.mode=client", address)
+              .run(context ->
+                  assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
+                      .hasSize(1));
+          application()
+              .withPropertyValues("raftoral.mode=client", "raftoral.client.timeout=1s", address)
+              .run(context ->
+                  assertThatThrownBy(() -> context.getBean(RaftoralClient.class).clusterStatus())
+                      .isInstanceOf(RaftoralException.class));
+        });
   }
 
   @Test
@@ -604,10 +560,8 @@ class RaftoralAutoConfigurationTest {
     withBundle(new TestAuthority(directory.resolve("ca")).issueFor("n1", "a.example.com"))
         .withPropertyValues(
             "raftoral.data-dir=" + directory.resolve("data"), "raftoral.ssl.identities=" + file)
-        .run(
-            context ->
-                assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
-                    .hasSize(1));
+        .run(context ->
+            assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes()).hasSize(1));
   }
 
   private ApplicationContextRunner withBundle(TlsFiles files) {
@@ -626,9 +580,8 @@ class RaftoralAutoConfigurationTest {
         .withConfiguration(
             AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))
         .withPropertyValues("raftoral.enabled=false")
-        .run(
-            context ->
-                assertThat(context.getBeansOfType(RaftoralClient.class)).isEqualTo(Map.of()));
+        .run(context ->
+            assertThat(context.getBeansOfType(RaftoralClient.class)).isEqualTo(Map.of()));
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -665,15 +618,13 @@ class RaftoralAutoConfigurationTest {
     String node = "raftoral.peers.n1=" + context.getBean(RaftoralNode.class).address();
     ApplicationContextRunner remoteClient =
         application().withPropertyValues("raftoral.mode=client", node);
-    remoteClient.run(
-        other ->
-            assertThat(other.getBean(RaftoralClient.class).describe("g").result())
-                .startsWith("\"encrypted (key " + key + ", "));
+    remoteClient.run(other ->
+        assertThat(other.getBean(RaftoralClient.class).describe("g").result())
+            .startsWith("\"encrypted (key " + key + ", "));
     remoteClient
         .withPropertyValues("raftoral.encryption-keys=" + directory.resolve("keys"))
-        .run(
-            other ->
-                assertThat(other.getBean(RaftoralClient.class).describe("g").result())
-                    .contains(key.equals("file") ? "hello" : "encrypted"));
+        .run(other ->
+            assertThat(other.getBean(RaftoralClient.class).describe("g").result())
+                .contains(key.equals("file") ? "hello" : "encrypted"));
   }
 }

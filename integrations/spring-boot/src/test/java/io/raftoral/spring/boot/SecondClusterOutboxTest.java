@@ -76,20 +76,19 @@ class SecondClusterOutboxTest {
       if (otherClientIsBean) {
         application = application.withBean("other", RaftoralClient.class, other::client);
       }
-      application.run(
-          _ -> {
-            assertThat(log.getAll()).contains("are not sent automatically", "withCluster");
-            new Database(secondName).start("from another process");
-            second.start("early");
-            first.start("own");
-            await().atMost(Duration.ofMinutes(1)).until(() -> runs(local) > 0);
-            try (var _ = second.transactions.dispatch(other.client())) {
-              second.start("late");
-              await().atMost(Duration.ofMinutes(1)).until(() -> runs(local) + runs(other) == 4);
-            }
-            assertThat(runs(other)).isEqualTo(3);
-            assertThat(local.client().handle("own", String.class).result()).isEqualTo("a");
-          });
+      application.run(_ -> {
+        assertThat(log.getAll()).contains("are not sent automatically", "withCluster");
+        new Database(secondName).start("from another process");
+        second.start("early");
+        first.start("own");
+        await().atMost(Duration.ofMinutes(1)).until(() -> runs(local) > 0);
+        try (var _ = second.transactions.dispatch(other.client())) {
+          second.start("late");
+          await().atMost(Duration.ofMinutes(1)).until(() -> runs(local) + runs(other) == 4);
+        }
+        assertThat(runs(other)).isEqualTo(3);
+        assertThat(local.client().handle("own", String.class).result()).isEqualTo("a");
+      });
     }
   }
 

@@ -164,19 +164,18 @@ class TaskHandlerTest {
     nodeMode()
         .withBean(Handlers.class, () -> (Handlers) proxy.getProxy())
         .withPropertyValues("raftoral.worker.name=w1")
-        .run(
-            context -> {
-              RaftoralClient client = context.getBean(RaftoralClient.class);
-              assertThat(client.start(ORDER, "o-1", "pen").result())
-                  .isEqualTo("42 java.io.IOException");
-              assertThat(target.notified).containsExactly("o-1 pen");
-              assertThat(intercepted).containsSubsequence("total", "send", "print");
-              assertThat(client.tasks().status().workers())
-                  .extracting(TaskStatus.ConnectedWorker::name)
-                  .containsExactly("w1");
-              assertThat(SettingChecks.of(context.getEnvironment()))
-                  .noneMatch(warning -> warning.contains("raftoral.worker"));
-            });
+        .run(context -> {
+          RaftoralClient client = context.getBean(RaftoralClient.class);
+          assertThat(client.start(ORDER, "o-1", "pen").result())
+              .isEqualTo("42 java.io.IOException");
+          assertThat(target.notified).containsExactly("o-1 pen");
+          assertThat(intercepted).containsSubsequence("total", "send", "print");
+          assertThat(client.tasks().status().workers())
+              .extracting(TaskStatus.ConnectedWorker::name)
+              .containsExactly("w1");
+          assertThat(SettingChecks.of(context.getEnvironment()))
+              .noneMatch(warning -> warning.contains("raftoral.worker"));
+        });
   }
 
   @Test
@@ -201,14 +200,13 @@ class TaskHandlerTest {
       var run = node.client().start(SLOW, "s-1", "done");
       clientMode(node)
           .withBean(SlowHandler.class, () -> handler)
-          .run(
-              context -> {
-                handler.started.await();
-                Thread closing = Thread.ofPlatform().start(context::close);
-                await().until(() -> closing.getState() == Thread.State.WAITING);
-                handler.mayFinish.countDown();
-                closing.join();
-              });
+          .run(context -> {
+            handler.started.await();
+            Thread closing = Thread.ofPlatform().start(context::close);
+            await().until(() -> closing.getState() == Thread.State.WAITING);
+            handler.mayFinish.countDown();
+            closing.join();
+          });
       assertThat(handler.events).containsExactly("finished", "destroyed");
       assertThat(run.result()).isEqualTo("done");
     }
@@ -221,11 +219,10 @@ class TaskHandlerTest {
         .withBean("slow", WorkflowType.class, () -> SLOW)
         .withBean(SlowHandler.class, () -> handler)
         .withPropertyValues("raftoral.worker.shutdown-timeout=10ms")
-        .run(
-            context -> {
-              context.getBean(RaftoralClient.class).start(SLOW, "s-1", "never");
-              handler.started.await();
-            });
+        .run(context -> {
+          context.getBean(RaftoralClient.class).start(SLOW, "s-1", "never");
+          handler.started.await();
+        });
     assertThat(handler.events).containsExactly("interrupted", "destroyed");
   }
 

@@ -97,11 +97,9 @@ class TransactionsTest {
 
   @Test
   void aTransactionNestedInASpringTransactionIsRejected() {
-    assertThatThrownBy(
-            () ->
-                new TransactionTemplate(manager)
-                    .execute(
-                        status -> transactions.inTransaction(connection -> connection.isClosed())))
+    assertThatThrownBy(() ->
+            new TransactionTemplate(manager)
+                .execute(status -> transactions.inTransaction(connection -> connection.isClosed())))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("outside of @Transactional methods");
     assertThatThrownBy(() -> transactions.start("any", "id", "{}"))

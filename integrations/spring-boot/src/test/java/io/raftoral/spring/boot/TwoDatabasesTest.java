@@ -63,11 +63,10 @@ class TwoDatabasesTest {
             primary.equals("none") || primary.equals(name) ? unnamed : unnamed.withCluster("shop");
         transactions.createTables();
         new TransactionTemplate(manager)
-            .executeWithoutResult(
-                _ -> {
-                  unnamed.start("echo", name, '"' + name + '"');
-                  transactions.start("echo", "undecodable " + name, "[]");
-                });
+            .executeWithoutResult(_ -> {
+              unnamed.start("echo", name, '"' + name + '"');
+              transactions.start("echo", "undecodable " + name, "[]");
+            });
         application =
             application
                 .withBean(name + "Database", DataSource.class, () -> database)
@@ -96,20 +95,17 @@ class TwoDatabasesTest {
                     "tenant", Transactions.class, unavailable, bean -> bean.setScope("prototype"));
       }
 
-      application.run(
-          context -> {
-            assertThat(context).hasNotFailed();
-            await()
-                .atMost(Duration.ofMinutes(1))
-                .until(
-                    () ->
-                        node.client().stream(RunFilter.ALL).count() == 2
-                            && meters.get("raftoral.transactions.starts.failed").gauge().value()
-                                == 2);
-            for (String name : NAMES) {
-              assertThat(node.client().handle(name, String.class).result()).isEqualTo(name);
-            }
-          });
+      application.run(context -> {
+        assertThat(context).hasNotFailed();
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() ->
+                node.client().stream(RunFilter.ALL).count() == 2
+                    && meters.get("raftoral.transactions.starts.failed").gauge().value() == 2);
+        for (String name : NAMES) {
+          assertThat(node.client().handle(name, String.class).result()).isEqualTo(name);
+        }
+      });
     }
   }
 }

@@ -172,10 +172,9 @@ final class ChildScenarios {
         started(
             "a signal to an unknown workflow throws",
             (f, _) ->
-                f.attempt(
-                    () -> {
-                      f.signal("typo", "x", "a");
-                      return "sent";
-                    })));
+                f.attempt(() -> {
+                  f.signal("typo", "x", "a");
+                  return "sent";
+                })));
   }
 }

@@ -112,11 +112,10 @@ final class RaftoralFlow implements Flow {
 
   @Override
   public String saga(Runnable compensation, Supplier<String> steps) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(compensation::run);
-          return steps.get();
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(compensation::run);
+      return steps.get();
+    });
   }
 
   @Override

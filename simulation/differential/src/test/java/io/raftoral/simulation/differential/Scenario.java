@@ -110,11 +110,10 @@ final class Scenario {
   }
 
   private Scenario send(Consumer<Engine> request) {
-    return observe(
-        engine -> {
-          request.accept(engine);
-          return null;
-        });
+    return observe(engine -> {
+      request.accept(engine);
+      return null;
+    });
   }
 
   private Scenario observe(Function<Engine, @Nullable String> request) {

@@ -108,14 +108,13 @@ final class ElectionChecks {
 
   /** Lets a node that lost its disks vote again. Its earlier votes may still be in flight. */
   void lostData(int node) {
-    votes.forEach(
-        (term, votesByNode) -> {
-          if (votesByNode[node] != Message.NOBODY) {
-            formerVotes.computeIfAbsent(term, key -> new long[scope.nodes() + 1])[node] =
-                votesByNode[node];
-            votesByNode[node] = Message.NOBODY;
-          }
-        });
+    votes.forEach((term, votesByNode) -> {
+      if (votesByNode[node] != Message.NOBODY) {
+        formerVotes.computeIfAbsent(term, key -> new long[scope.nodes() + 1])[node] =
+            votesByNode[node];
+        votesByNode[node] = Message.NOBODY;
+      }
+    });
   }
 
   /** Checks a node's claim to lead a term. */

@@ -62,10 +62,9 @@ final class CheckedGroup implements Group {
         && revocation.term == confirmedTerm
         && revocation.slots.stream()
             .filter(slot -> lease.version() != Long.MAX_VALUE || lease.grace().get(slot))
-            .anyMatch(
-                slot ->
-                    holder.equals(owners.owner(slot))
-                        && !owners.epoch(slot).isAfterVersion(revocation.version))) {
+            .anyMatch(slot ->
+                holder.equals(owners.owner(slot))
+                    && !owners.epoch(slot).isAfterVersion(revocation.version))) {
       cluster
           .checks()
           .violated(
@@ -83,11 +82,8 @@ final class CheckedGroup implements Group {
     for (byte[] bytes : owners.isInEffect() ? commands : List.<byte[]>of()) {
       for (WorkflowProto.Assign.Part part : parseAssignment(bytes).getPartsList()) {
         BitSet.valueOf(part.getSlots().toByteArray()).stream()
-            .forEach(
-                slot ->
-                    reassignedSlots
-                        .computeIfAbsent(owners.owner(slot), any -> new BitSet())
-                        .set(slot));
+            .forEach(slot ->
+                reassignedSlots.computeIfAbsent(owners.owner(slot), any -> new BitSet()).set(slot));
       }
     }
     return reassignedSlots;
@@ -110,11 +106,10 @@ final class CheckedGroup implements Group {
     Map<Holder, BitSet> reassignedSlots = reassignedSlots(commands);
     reassignedSlots.keySet().stream()
         .filter(holder -> !holder.equals(Holder.NOBODY))
-        .forEach(
-            holder -> {
-              cluster.triggers().reached(node, Fault.Moment.SLOTS_ASSIGNED);
-              cluster.triggers().reached((int) holder.node(), Fault.Moment.SLOTS_ASSIGNED);
-            });
+        .forEach(holder -> {
+          cluster.triggers().reached(node, Fault.Moment.SLOTS_ASSIGNED);
+          cluster.triggers().reached((int) holder.node(), Fault.Moment.SLOTS_ASSIGNED);
+        });
     Map<Holder, BitSet> revokedSlots =
         new HashMap<>(listener.origin() == Message.NOBODY ? reassignedSlots : Map.of());
     revokedSlots.remove(engine.ownership().self());
@@ -122,10 +117,9 @@ final class CheckedGroup implements Group {
     if (checks != null) {
       revokedSlots.forEach((holder, slots) -> checks.owners.onRevoking(node, term, holder, slots));
     }
-    revokedSlots.forEach(
-        (holder, slots) ->
-            revocations.put(
-                holder, new Revocation(term, engine.ownership().owners().version(), slots)));
+    revokedSlots.forEach((holder, slots) ->
+        revocations.put(
+            holder, new Revocation(term, engine.ownership().owners().version(), slots)));
     group.propose(
         commands,
         term,

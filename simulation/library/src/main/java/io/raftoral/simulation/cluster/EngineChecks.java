@@ -42,11 +42,10 @@ final class EngineChecks {
     owners = new OwnerRules(cluster);
     clocksAreAccurate =
         cluster.plan().faults().stream()
-            .noneMatch(
-                fault ->
-                    fault instanceof Fault.ClockJump
-                        || fault instanceof Fault.ClockRate
-                        || fault instanceof Fault.Suspend);
+            .noneMatch(fault ->
+                fault instanceof Fault.ClockJump
+                    || fault instanceof Fault.ClockRate
+                    || fault instanceof Fault.Suspend);
   }
 
   /** Checks that an entry or a snapshot has ended the waits for it, before the next one can. */

@@ -196,13 +196,12 @@ public final class History {
                     command.position(), Long.MAX_VALUE, Long.MAX_VALUE, command.input(), null));
       }
     }
-    steps.forEach(
-        (key, registerSteps) -> {
-          String problem = problem(registerSteps);
-          if (problem != null) {
-            unexplainedRegisters.putIfAbsent(key, problem);
-          }
-        });
+    steps.forEach((key, registerSteps) -> {
+      String problem = problem(registerSteps);
+      if (problem != null) {
+        unexplainedRegisters.putIfAbsent(key, problem);
+      }
+    });
     return unexplainedRegisters;
   }
 

@@ -54,23 +54,20 @@ final class IdleProbe {
             CLIENT - (int) group, 1, new Register.Input.Write((int) group - 1, 1), startNanos);
     cluster.history().abandoned(write);
     // The write comes first, because the heartbeats of a read would also spread its commit index.
-    afterLatencyBound(
-        () -> {
-          cluster.clients().request(leader, write, SimClient.Answer.NOBODY);
-          afterLatencyBound(
-              () -> {
-                forEachReplica(
-                    replica -> {
-                      require(
-                          replica.appliedIndex() > committed,
-                          replica.node(),
-                          "a write to be applied on every member within a few round trips",
-                          "applied: " + replica.appliedIndex());
-                      read(replica);
-                    });
-                afterLatencyBound(this::finish);
-              });
+    afterLatencyBound(() -> {
+      cluster.clients().request(leader, write, SimClient.Answer.NOBODY);
+      afterLatencyBound(() -> {
+        forEachReplica(replica -> {
+          require(
+              replica.appliedIndex() > committed,
+              replica.node(),
+              "a write to be applied on every member within a few round trips",
+              "applied: " + replica.appliedIndex());
+          read(replica);
         });
+        afterLatencyBound(this::finish);
+      });
+    });
   }
 
   private void read(SimGroup replica) {

@@ -84,19 +84,17 @@ final class LogHoldCheck {
     tick++;
     neededAfterIndex
         .keySet()
-        .removeIf(
-            follower ->
-                tick - lastResponse.getOrDefault(follower, 0L) >= timeoutTicks - TOLERANCE_TICKS);
-    neededAfterIndex.forEach(
-        (follower, index) -> {
-          if (compactedIndex > index) {
-            cluster.violated(
-                Invariant.CATCH_UP,
-                node,
-                "the log after " + index + " to be kept for node " + follower,
-                "compaction up to " + compactedIndex);
-          }
-        });
+        .removeIf(follower ->
+            tick - lastResponse.getOrDefault(follower, 0L) >= timeoutTicks - TOLERANCE_TICKS);
+    neededAfterIndex.forEach((follower, index) -> {
+      if (compactedIndex > index) {
+        cluster.violated(
+            Invariant.CATCH_UP,
+            node,
+            "the log after " + index + " to be kept for node " + follower,
+            "compaction up to " + compactedIndex);
+      }
+    });
     for (long follower : status.followers()) {
       long unresponsiveTicks = tick - lastActivity.getOrDefault(follower, 0L);
       if (unresponsiveTicks > timeoutTicks + TOLERANCE_TICKS) {

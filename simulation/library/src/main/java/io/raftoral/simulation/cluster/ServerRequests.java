@@ -289,13 +289,12 @@ final class ServerRequests {
   private void whenDone(
       CompletableFuture<byte[]> future, BiConsumer<byte @Nullable [], @Nullable Throwable> check) {
     var _ =
-        future.whenComplete(
-            (bytes, failure) -> {
-              try {
-                check.accept(bytes, failure);
-              } catch (RuntimeException e) {
-                cluster.violated(Invariant.NO_CRASH, node, "a valid result", e.toString());
-              }
-            });
+        future.whenComplete((bytes, failure) -> {
+          try {
+            check.accept(bytes, failure);
+          } catch (RuntimeException e) {
+            cluster.violated(Invariant.NO_CRASH, node, "a valid result", e.toString());
+          }
+        });
   }
 }

@@ -114,9 +114,8 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.nodes = new SimNode[plan.allNodes() + 1];
     boolean leasesHold =
         plan.faults().stream()
-            .noneMatch(
-                f ->
-                    f instanceof Fault.ClockRate r && Math.abs(r.rate() - 1) > TRUSTED_CLOCK_ERROR);
+            .noneMatch(f ->
+                f instanceof Fault.ClockRate r && Math.abs(r.rate() - 1) > TRUSTED_CLOCK_ERROR);
     this.checks =
         new ClusterChecks(
             world,

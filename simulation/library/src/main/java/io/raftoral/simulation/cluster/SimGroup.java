@@ -68,12 +68,11 @@ final class SimGroup implements EngineMachine.Observer {
         stateMachine ->
             driver.open(
                 id,
-                config.withTracer(
-                    event -> {
-                      cluster.onTransition(node.id, id, event);
-                      logHolds.onTransition(event);
-                      checkAnnouncement(event);
-                    }),
+                config.withTracer(event -> {
+                  cluster.onTransition(node.id, id, event);
+                  logHolds.onTransition(event);
+                  checkAnnouncement(event);
+                }),
                 stateMachine);
     ServerWorkload servers = cluster.servers();
     this.server =

@@ -265,11 +265,10 @@ final class SimNetwork {
       conflicting[to] = null;
     } else if (log != null
         && append.entries().stream()
-            .anyMatch(
-                entry ->
-                    entry.index() > log.startIndex()
-                        && entry.index() <= log.lastIndex()
-                        && log.termAt(entry.index()) != entry.term())) {
+            .anyMatch(entry ->
+                entry.index() > log.startIndex()
+                    && entry.index() <= log.lastIndex()
+                    && log.termAt(entry.index()) != entry.term())) {
       conflicting[to] = append;
       cluster.triggers().reached(to, Fault.Moment.LOG_TRUNCATED);
     }

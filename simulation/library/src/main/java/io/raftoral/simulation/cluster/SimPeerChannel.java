@@ -39,10 +39,9 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
         node,
         EventKind.CLIENT,
         () ->
-            onRequester(
-                () ->
-                    responseFuture.completeExceptionally(
-                        new TimeoutException("no answer of node " + to))));
+            onRequester(() ->
+                responseFuture.completeExceptionally(
+                    new TimeoutException("no answer of node " + to))));
     long sentNanos = cluster.nanoTime(node);
     network.carry(
         node,

@@ -127,10 +127,9 @@ final class SimServerReplica implements ReplicaHost {
               } else if (method.getName().equals("propose")
                   && arguments[0] instanceof List<?> commands
                   && cluster.triggers().refuses()) {
-                commands.forEach(
-                    _ ->
-                        ((Group.ProposalListener) arguments[2])
-                            .refused(ProposalResult.Reason.OVERLOADED, Message.NOBODY));
+                commands.forEach(_ ->
+                    ((Group.ProposalListener) arguments[2])
+                        .refused(ProposalResult.Reason.OVERLOADED, Message.NOBODY));
                 return null;
               }
               return method.invoke(target, arguments);

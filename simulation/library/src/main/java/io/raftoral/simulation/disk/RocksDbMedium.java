@@ -79,12 +79,11 @@ final class RocksDbMedium extends LogMedium {
   @Override
   boolean flipBit(Map<Long, LogImage> logs) {
     List<byte[]> keys = new ArrayList<>();
-    logs.forEach(
-        (group, log) -> {
-          for (long index = log.startIndex() + 1; index <= log.lastIndex(); index++) {
-            keys.add(ByteBuffer.allocate(2 * Long.BYTES).putLong(group).putLong(index).array());
-          }
-        });
+    logs.forEach((group, log) -> {
+      for (long index = log.startIndex() + 1; index <= log.lastIndex(); index++) {
+        keys.add(ByteBuffer.allocate(2 * Long.BYTES).putLong(group).putLong(index).array());
+      }
+    });
     // A compaction may have outlived the crash though it was not reported as durable.
     Table table = disk.attach();
     keys.removeIf(key -> table.get(Family.LOG, key) == null);

@@ -136,13 +136,12 @@ final class SegmentedMedium extends LogMedium {
           });
     }
     List<ByteBuffer> moved = new ArrayList<>();
-    media.forEach(
-        (group, log) -> {
-          long end = Math.min(log.lastIndex() + 1, firstInLog.getOrDefault(group, Long.MAX_VALUE));
-          for (long index = log.startIndex() + 1; index < end; index++) {
-            moved.add(ByteBuffer.allocate(2 * Long.BYTES).putLong(group).putLong(index));
-          }
-        });
+    media.forEach((group, log) -> {
+      long end = Math.min(log.lastIndex() + 1, firstInLog.getOrDefault(group, Long.MAX_VALUE));
+      for (long index = log.startIndex() + 1; index < end; index++) {
+        moved.add(ByteBuffer.allocate(2 * Long.BYTES).putLong(group).putLong(index));
+      }
+    });
     if (!moved.isEmpty() && (records.isEmpty() || random.chance(0.5))) {
       tables.flipBit(
           Family.LOG, moved.get(random.nextInt(moved.size())).array(), random.nextInt(1 << 16));

@@ -254,17 +254,14 @@ public final class SimDisk {
     for (StoredChange change : batch.changes()) {
       byGroup.computeIfAbsent(change.group(), key -> new ArrayList<>()).add(change);
     }
-    byGroup.forEach(
-        (group, changes) -> {
-          LogImage image = media(group);
-          String inconsistency =
-              image.apply(changes, index -> observer.committedHash(group, index));
-          if (inconsistency != null) {
-            observer.wronglyStored(
-                node, "a stored log without gaps in group " + group, inconsistency);
-          }
-          observer.durable(node, group, image);
-        });
+    byGroup.forEach((group, changes) -> {
+      LogImage image = media(group);
+      String inconsistency = image.apply(changes, index -> observer.committedHash(group, index));
+      if (inconsistency != null) {
+        observer.wronglyStored(node, "a stored log without gaps in group " + group, inconsistency);
+      }
+      observer.durable(node, group, image);
+    });
   }
 
   /** Whether the process has to die at this point of this operation. */

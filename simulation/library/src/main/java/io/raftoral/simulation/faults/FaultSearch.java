@@ -123,15 +123,14 @@ public final class FaultSearch {
     Action later = random.pick(first, first, Action.FAIL);
     int site = 1 + random.nextInt(random.pick(2, 3, 4, 6));
     return IntStream.rangeClosed(1, 3)
-        .mapToObj(
-            occurrence -> {
-              Action action = occurrence == 1 ? first : later;
-              return new PlannedFault(
-                  action,
-                  action == Action.DELAY ? 330_000 : 0,
-                  Trigger.AT_CALL,
-                  place == 0 ? new Numbered(site, occurrence) : new Nth(place, occurrence, 0));
-            })
+        .mapToObj(occurrence -> {
+          Action action = occurrence == 1 ? first : later;
+          return new PlannedFault(
+              action,
+              action == Action.DELAY ? 330_000 : 0,
+              Trigger.AT_CALL,
+              place == 0 ? new Numbered(site, occurrence) : new Nth(place, occurrence, 0));
+        })
         .toList();
   }
 

@@ -58,13 +58,12 @@ public final class FaultSummary {
         .map(each -> each.action().kind())
         .distinct()
         .forEach(kind -> kinds.merge(kind, 1, Integer::sum));
-    test.fates.forEach(
-        (step, fates) -> {
-          if (steps.size() < MAX_STEPS || steps.containsKey(step)) {
-            Map<Fate, Integer> counts = steps.computeIfAbsent(step, _ -> new EnumMap<>(Fate.class));
-            fates.forEach(fate -> counts.merge(fate, 1, Integer::sum));
-          }
-        });
+    test.fates.forEach((step, fates) -> {
+      if (steps.size() < MAX_STEPS || steps.containsKey(step)) {
+        Map<Fate, Integer> counts = steps.computeIfAbsent(step, _ -> new EnumMap<>(Fate.class));
+        fates.forEach(fate -> counts.merge(fate, 1, Integer::sum));
+      }
+    });
   }
 
   /** Whether the property ran no workflow cluster under a plan. */
@@ -77,16 +76,15 @@ public final class FaultSummary {
     StringBuilder text = new StringBuilder("\n  executed  repeated  call struck  step\n");
     steps.entrySet().stream()
         .limit(MAX_STEPS_SHOWN)
-        .forEach(
-            step ->
-                text.append(
-                    String.format(
-                        Locale.ROOT,
-                        "  %8d  %8d  %11d  %s\n",
-                        step.getValue().getOrDefault(Fate.EXECUTED, 0),
-                        step.getValue().getOrDefault(Fate.REPEATED, 0),
-                        step.getValue().getOrDefault(Fate.CALL_STRUCK, 0),
-                        step.getKey())));
+        .forEach(step ->
+            text.append(
+                String.format(
+                    Locale.ROOT,
+                    "  %8d  %8d  %11d  %s\n",
+                    step.getValue().getOrDefault(Fate.EXECUTED, 0),
+                    step.getValue().getOrDefault(Fate.REPEATED, 0),
+                    step.getValue().getOrDefault(Fate.CALL_STRUCK, 0),
+                    step.getKey())));
     if (steps.size() > MAX_STEPS_SHOWN) {
       text.append("  (" + (steps.size() - MAX_STEPS_SHOWN) + " more steps)\n");
     }

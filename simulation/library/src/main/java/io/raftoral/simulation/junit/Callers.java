@@ -111,14 +111,13 @@ final class Callers {
   /** Wakes the waiters whose conditions hold. */
   void wakeWaiters() {
     if (!waiters.isEmpty()) {
-      waiters.removeIf(
-          each -> {
-            boolean conditionMet = each.isConditionMet();
-            if (conditionMet) {
-              each.thread().wake();
-            }
-            return conditionMet;
-          });
+      waiters.removeIf(each -> {
+        boolean conditionMet = each.isConditionMet();
+        if (conditionMet) {
+          each.thread().wake();
+        }
+        return conditionMet;
+      });
     }
   }
 }

@@ -290,19 +290,17 @@ public final class EveryStep<I, O extends @Nullable Object> {
       RunDescription baseline) {
     DisasterInjector injector = new DisasterInjector(session);
     injector.prepare(disaster);
-    session.observeUpdates(
-        () -> {
-          if (isAt(session, step) && session.control().ownerOf(id) != 0) {
-            session.observeUpdates(() -> {});
-            if (moment == Moment.OUTCOME_IS_LOST) {
-              int leader = session.control().active();
-              long applied = session.applied(leader);
-              session.runFor(
-                  DisasterInjector.ISOLATION_TIME, () -> session.applied(leader) > applied);
-            }
-            injector.inject(disaster, moment, id);
-          }
-        });
+    session.observeUpdates(() -> {
+      if (isAt(session, step) && session.control().ownerOf(id) != 0) {
+        session.observeUpdates(() -> {});
+        if (moment == Moment.OUTCOME_IS_LOST) {
+          int leader = session.control().active();
+          long applied = session.applied(leader);
+          session.runFor(DisasterInjector.ISOLATION_TIME, () -> session.applied(leader) > applied);
+        }
+        injector.inject(disaster, moment, id);
+      }
+    });
     try {
       finish(session, start(session));
     } catch (AssertionError | RaftoralException runFailure) {
@@ -453,19 +451,18 @@ public final class EveryStep<I, O extends @Nullable Object> {
   private String failure(String when, RunDescription run) {
     StringBuilder text = new StringBuilder(title(when) + "\njournal of that run:");
     run.journal()
-        .forEach(
-            c ->
-                text.append("\n  ")
-                    .append(c.position())
-                    .append(' ')
-                    .append(c.kind())
-                    .append(' ')
-                    .append(c.name())
-                    .append(' ')
-                    .append(c.value())
-                    .append(" (term ")
-                    .append(c.term())
-                    .append(')'));
+        .forEach(c ->
+            text.append("\n  ")
+                .append(c.position())
+                .append(' ')
+                .append(c.kind())
+                .append(' ')
+                .append(c.name())
+                .append(' ')
+                .append(c.value())
+                .append(" (term ")
+                .append(c.term())
+                .append(')'));
     return text.toString();
   }
 

@@ -199,12 +199,11 @@ final class PlanExecution {
         }
         case WORKER -> due.add(() -> strikeWorkers(hit, when));
         default ->
-            due.add(
-                () -> {
-                  if (nodeFaults.inject(hit.fault(), node.getAsInt(), when)) {
-                    sites.strike(hit);
-                  }
-                });
+            due.add(() -> {
+              if (nodeFaults.inject(hit.fault(), node.getAsInt(), when)) {
+                sites.strike(hit);
+              }
+            });
       }
     }
   }

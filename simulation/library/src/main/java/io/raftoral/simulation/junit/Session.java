@@ -614,12 +614,11 @@ final class Session {
     if (callers.isCalledFromEffect()) {
       callers.await(Long.MAX_VALUE, stopCondition);
     } else {
-      callers.enter(
-          () -> {
-            while (!stopCondition.getAsBoolean()) {
-              runEvent(until);
-            }
-          });
+      callers.enter(() -> {
+        while (!stopCondition.getAsBoolean()) {
+          runEvent(until);
+        }
+      });
     }
     return done.getAsBoolean();
   }
@@ -629,12 +628,11 @@ final class Session {
     if (callers.isCalledFromEffect()) {
       callers.await(untilMs, stopCondition);
     } else {
-      callers.enter(
-          () -> {
-            while (!stopCondition.getAsBoolean()) {
-              step(Math.min(untilMs, Math.min(callers.untilMs(), externalCalls.nextDueMs())));
-            }
-          });
+      callers.enter(() -> {
+        while (!stopCondition.getAsBoolean()) {
+          step(Math.min(untilMs, Math.min(callers.untilMs(), externalCalls.nextDueMs())));
+        }
+      });
     }
   }
 
@@ -823,13 +821,10 @@ final class Session {
         List<WorkflowType<?, ?>> types, List<WorkflowType<?, ?>> changed) {
       Stream<WorkflowType<?, ?>> unchangedTypes =
           types.stream()
-              .filter(
-                  old ->
-                      changed.stream()
-                          .noneMatch(
-                              each ->
-                                  each.name().equals(old.name())
-                                      && each.version() == old.version()));
+              .filter(old ->
+                  changed.stream()
+                      .noneMatch(each ->
+                          each.name().equals(old.name()) && each.version() == old.version()));
       return Stream.concat(unchangedTypes, changed.stream()).toList();
     }
 
@@ -893,12 +888,11 @@ final class Session {
 
     @Override
     public void bound(WorkflowEngine engine) {
-      engine.setDivergenceReporter(
-          report ->
-              userErrors.deferDivergence(
-                  Integer.parseInt(report.divergence().node().substring(1)),
-                  report.workflowId(),
-                  report.divergence().problem()));
+      engine.setDivergenceReporter(report ->
+          userErrors.deferDivergence(
+              Integer.parseInt(report.divergence().node().substring(1)),
+              report.workflowId(),
+              report.divergence().problem()));
     }
 
     @Override
@@ -1076,10 +1070,9 @@ final class Session {
       return RecordCodec.decodeJournalEntries(
               key.position(), record, effect.position(), Long.MAX_VALUE, Integer.MAX_VALUE)
           .stream()
-          .filter(
-              entry ->
-                  entry.outcome() instanceof Outcome.EffectDone
-                      || entry.outcome() instanceof Outcome.Cancelled)
+          .filter(entry ->
+              entry.outcome() instanceof Outcome.EffectDone
+                  || entry.outcome() instanceof Outcome.Cancelled)
           .anyMatch(entry -> effect.branch().equals(key.label() + entry.tag().branch().label()));
     }
 

@@ -72,11 +72,10 @@ public final class SimulatedCall {
 
   /** Sends a request that has no result; see {@link #call}. */
   public void run(Runnable request) {
-    call(
-        () -> {
-          request.run();
-          return true;
-        });
+    call(() -> {
+      request.run();
+      return true;
+    });
   }
 
   /**

@@ -110,12 +110,11 @@ final class SimulatedWorkers implements SimWorker.Environment {
     return task.running() > 0
         || task.waiting() > 0
             && processes.stream()
-                .anyMatch(
-                    each ->
-                        each.isAlive()
-                            && taskNames
-                                .getOrDefault(each, List.of(task.name()))
-                                .contains(task.name()));
+                .anyMatch(each ->
+                    each.isAlive()
+                        && taskNames
+                            .getOrDefault(each, List.of(task.name()))
+                            .contains(task.name()));
   }
 
   @Override

@@ -111,11 +111,10 @@ public final class TestEffect {
   /** Executes a body as this attempt. */
   public <X extends Throwable> void run(Action<X> body) throws X {
     var _ =
-        call(
-            () -> {
-              body.run();
-              return true;
-            });
+        call(() -> {
+          body.run();
+          return true;
+        });
   }
 
   /** As on a node, a side effect may read the run's identity, but not start workflow operations. */

@@ -96,11 +96,10 @@ final class UserErrors {
     RunDescription run = engine == null ? null : engine.views().describe(replica.workflowId);
     List<String> lintFindings =
         types.stream()
-            .filter(
-                each ->
-                    run != null
-                        && each.name().equals(run.summary().type())
-                        && each.version() == run.summary().version())
+            .filter(each ->
+                run != null
+                    && each.name().equals(run.summary().type())
+                    && each.version() == run.summary().version())
             .flatMap(each -> Calls.suspects(each).stream())
             // Findings on the line of the divergence come first.
             .sorted(Comparator.comparing(each -> !each.contains(location(problem.line()))))

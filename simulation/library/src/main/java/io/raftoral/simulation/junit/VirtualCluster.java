@@ -574,12 +574,9 @@ public class VirtualCluster implements AutoCloseable {
         deployedClasses.stream()
             .filter(each -> each.workflow.equals(workflow) && each.dependencies.equals(arguments))
             .findFirst()
-            .orElseGet(
-                () ->
-                    new DeployedClass(
-                        workflow,
-                        arguments,
-                        settings.processTypes.register(workflow, dependencies)));
+            .orElseGet(() ->
+                new DeployedClass(
+                    workflow, arguments, settings.processTypes.register(workflow, dependencies)));
     deployedClasses.add(deployedClass);
     deployTo(nodes, deployedClass.type);
   }

@@ -85,14 +85,13 @@ public final class ServerHistory {
       Model<S, ServerStep, byte[]> model, List<Operation<ServerStep, byte[]>> operations) {
     List<Operation<ServerStep, byte[]>> sinceStart =
         operations.stream()
-            .map(
-                each ->
-                    new Operation<ServerStep, byte[]>(
-                        each.process(),
-                        each.input(),
-                        each.output(),
-                        each.callNanos() - startNanos,
-                        each.returnNanos() - startNanos))
+            .map(each ->
+                new Operation<ServerStep, byte[]>(
+                    each.process(),
+                    each.input(),
+                    each.output(),
+                    each.callNanos() - startNanos,
+                    each.returnNanos() - startNanos))
             .toList();
     LinearizabilityChecker.CheckResult result =
         new LinearizabilityChecker(BUDGET_STEPS).check(model, sinceStart);

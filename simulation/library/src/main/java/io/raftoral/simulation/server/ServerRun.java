@@ -210,15 +210,13 @@ final class ServerRun {
                     ? ObservedStateMachine.numbered(request.number(), step.payload())
                     : step.payload());
     var _ =
-        result.whenComplete(
-            (value, failure) -> {
-              Reason reason =
-                  failure instanceof NotAppliedException failed ? failed.reason() : null;
-              finish(
-                  request,
-                  reason == Reason.QUERY_FAILED ? StateMachineModel.QUERY_FAILED : value,
-                  reason == null);
-            });
+        result.whenComplete((value, failure) -> {
+          Reason reason = failure instanceof NotAppliedException failed ? failed.reason() : null;
+          finish(
+              request,
+              reason == Reason.QUERY_FAILED ? StateMachineModel.QUERY_FAILED : value,
+              reason == null);
+        });
     return result;
   }
 

@@ -90,14 +90,13 @@ final class StateMachineLint {
     return METHODS.stream()
         .map(method -> index.resolve(name, method.getFirst(), method.getLast()))
         .filter(Objects::nonNull)
-        .flatMap(
-            method ->
-                Scan.of(
-                    index,
-                    new PlainCode("", method, List.of(name)),
-                    Application.loadedWith(type, name),
-                    KnownCalls.SHIPPED)
-                    .stream())
+        .flatMap(method ->
+            Scan.of(
+                index,
+                new PlainCode("", method, List.of(name)),
+                Application.loadedWith(type, name),
+                KnownCalls.SHIPPED)
+                .stream())
         .filter(finding -> REMEDIES.containsKey(finding.rule()))
         .filter(finding -> !finding.what().contains(OWN_STATE))
         .collect(

@@ -181,15 +181,14 @@ public final class ObservedState extends ForwardingTable {
     onDisk(() -> table.append(batch));
     media.written(nextIndex);
     writtenIndex = nextIndex;
-    after.forEach(
-        (key, value) -> {
-          byte @Nullable [] old = before.get(key);
-          digest -= old == null ? 0 : SimRandom.hash(key.bytes(), old);
-          digest += value == null ? 0 : SimRandom.hash(key.bytes(), value);
-          if (!restoring && (key.isOfRun() || key.isOfSchedule() || key.execution() != null)) {
-            observer.recordWritten(key, old, value);
-          }
-        });
+    after.forEach((key, value) -> {
+      byte @Nullable [] old = before.get(key);
+      digest -= old == null ? 0 : SimRandom.hash(key.bytes(), old);
+      digest += value == null ? 0 : SimRandom.hash(key.bytes(), value);
+      if (!restoring && (key.isOfRun() || key.isOfSchedule() || key.execution() != null)) {
+        observer.recordWritten(key, old, value);
+      }
+    });
   }
 
   private void set(

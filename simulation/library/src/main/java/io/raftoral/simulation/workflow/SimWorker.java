@@ -258,10 +258,8 @@ public final class SimWorker implements WorkerRuntime {
           byte[] reply = ClientCodec.encode(new ClientCodec.Reply(answer, ""));
           environment
               .delaysNanos(this, node)
-              .forEach(
-                  delay ->
-                      after(
-                          delay, EventKind.DELIVER, () -> response.complete(decodeAnswer(reply))));
+              .forEach(delay ->
+                  after(delay, EventKind.DELIVER, () -> response.complete(decodeAnswer(reply))));
         },
         response::completeExceptionally);
   }

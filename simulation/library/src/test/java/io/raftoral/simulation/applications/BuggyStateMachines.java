@@ -28,11 +28,10 @@ final class BuggyStateMachines {
   private static void test(Supplier<? extends RaftStateMachine> machines, FaultPlan faults) {
     List<ServerStep> requests =
         IntStream.range(0, 12)
-            .mapToObj(
-                i ->
-                    i % 4 == 3
-                        ? ServerStep.read(1 + i % 3, bytes("sold"))
-                        : ServerStep.submit(1 + i % 3, bytes("sell")))
+            .mapToObj(i ->
+                i % 4 == 3
+                    ? ServerStep.read(1 + i % 3, bytes("sold"))
+                    : ServerStep.submit(1 + i % 3, bytes("sell")))
             .toList();
     ServerSimulation.of(machines).faults(faults).run(requests).assertLinearizable();
   }

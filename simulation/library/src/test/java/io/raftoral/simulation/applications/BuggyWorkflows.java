@@ -67,11 +67,10 @@ final class BuggyWorkflows {
     VirtualCluster.of(3)
         .register(Subscription.class, bank)
         .faults(faults)
-        .run(
-            cluster -> {
-              cluster.start(Subscription::run, "subscription", fixed).result();
-              assertThat(bank.payments).containsExactly(1999);
-            });
+        .run(cluster -> {
+          cluster.start(Subscription::run, "subscription", fixed).result();
+          assertThat(bank.payments).containsExactly(1999);
+        });
   }
 
   @DistributedWorkflow
@@ -85,12 +84,11 @@ final class BuggyWorkflows {
 
     public String run(boolean fixed) {
       try {
-        return Workflow.saga(
-            saga -> {
-              charge();
-              saga.compensateWith(() -> refund(fixed));
-              return ship();
-            });
+        return Workflow.saga(saga -> {
+          charge();
+          saga.compensateWith(() -> refund(fixed));
+          return ship();
+        });
       } catch (IllegalArgumentException undeliverable) {
         return "refunded";
       }
@@ -117,11 +115,10 @@ final class BuggyWorkflows {
     VirtualCluster.of(3)
         .register(Order.class, bank)
         .faults(faults)
-        .run(
-            cluster -> {
-              assertThat(cluster.start(Order::run, "order", fixed).result()).isEqualTo("refunded");
-              assertThat(bank.payments).containsExactly(1999, -1999);
-            });
+        .run(cluster -> {
+          assertThat(cluster.start(Order::run, "order", fixed).result()).isEqualTo("refunded");
+          assertThat(bank.payments).containsExactly(1999, -1999);
+        });
   }
 
   /** Booking and cancelling are idempotent. Only the fix refuses to book a cancelled trip. */
@@ -130,22 +127,20 @@ final class BuggyWorkflows {
     private final Set<String> cancelled = new HashSet<>();
 
     void book(String trip) {
-      REMOTE.run(
-          () -> {
-            if (!cancelled.contains(trip)) {
-              bookings.add(trip);
-            }
-          });
+      REMOTE.run(() -> {
+        if (!cancelled.contains(trip)) {
+          bookings.add(trip);
+        }
+      });
     }
 
     void cancel(String trip, boolean fixed) {
-      REMOTE.run(
-          () -> {
-            bookings.remove(trip);
-            if (fixed) {
-              cancelled.add(trip);
-            }
-          });
+      REMOTE.run(() -> {
+        bookings.remove(trip);
+        if (fixed) {
+          cancelled.add(trip);
+        }
+      });
     }
   }
 
@@ -160,12 +155,11 @@ final class BuggyWorkflows {
 
     public String run(boolean fixed) {
       try {
-        return Workflow.saga(
-            saga -> {
-              saga.compensateWith(() -> cancelRoom(fixed));
-              bookRoom();
-              return bookFlight();
-            });
+        return Workflow.saga(saga -> {
+          saga.compensateWith(() -> cancelRoom(fixed));
+          bookRoom();
+          return bookFlight();
+        });
       } catch (IllegalArgumentException soldOut) {
         return "cancelled";
       }
@@ -192,11 +186,10 @@ final class BuggyWorkflows {
     VirtualCluster.of(3)
         .register(Trip.class, hotel)
         .faults(faults)
-        .run(
-            cluster -> {
-              assertThat(cluster.start(Trip::run, "trip", fixed).result()).isEqualTo("cancelled");
-              assertThat(hotel.bookings).isEmpty();
-            });
+        .run(cluster -> {
+          assertThat(cluster.start(Trip::run, "trip", fixed).result()).isEqualTo("cancelled");
+          assertThat(hotel.bookings).isEmpty();
+        });
   }
 
   @DistributedWorkflow
@@ -225,11 +218,10 @@ final class BuggyWorkflows {
     VirtualCluster.of(3)
         .register(Payout.class, bank)
         .faults(faults)
-        .run(
-            cluster -> {
-              cluster.start(Payout::run, "payout", fixed).result();
-              assertThat(bank.payments).containsExactly(500);
-            });
+        .run(cluster -> {
+          cluster.start(Payout::run, "payout", fixed).result();
+          assertThat(bank.payments).containsExactly(500);
+        });
   }
 
   @DistributedWorkflow
@@ -267,12 +259,11 @@ final class BuggyWorkflows {
 
     @SideEffect
     void reverse() {
-      REMOTE.run(
-          () -> {
-            // Uses up the key, so that a late charge is ignored.
-            bank.pay(0, "purchase");
-            bank.payments.clear();
-          });
+      REMOTE.run(() -> {
+        // Uses up the key, so that a late charge is ignored.
+        bank.pay(0, "purchase");
+        bank.payments.clear();
+      });
     }
   }
 
@@ -281,11 +272,10 @@ final class BuggyWorkflows {
     VirtualCluster.of(3)
         .register(Purchase.class, bank)
         .faults(faults)
-        .run(
-            cluster -> {
-              boolean isPaid = cluster.start(Purchase::run, "purchase", fixed).result();
-              assertThat(bank.payments).hasSize(isPaid ? 1 : 0);
-            });
+        .run(cluster -> {
+          boolean isPaid = cluster.start(Purchase::run, "purchase", fixed).result();
+          assertThat(bank.payments).hasSize(isPaid ? 1 : 0);
+        });
   }
 
   static final class Quotes {
@@ -322,9 +312,8 @@ final class BuggyWorkflows {
     VirtualCluster.of(3)
         .register(Offer.class, ProcessLocal.of(Quotes::new))
         .faults(faults)
-        .run(
-            cluster ->
-                assertThat(cluster.start(Offer::run, "offer", fixed).result()).isEqualTo(1999));
+        .run(cluster ->
+            assertThat(cluster.start(Offer::run, "offer", fixed).result()).isEqualTo(1999));
   }
 
   @DistributedWorkflow
@@ -346,23 +335,22 @@ final class BuggyWorkflows {
     VirtualCluster.of(3)
         .register(Wallet.class)
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(Wallet::run, "wallet");
-              var wallet = cluster.client().find(Wallet.class, "wallet");
-              for (int attempt = 1; attempt <= 4; attempt++) {
-                try {
-                  if (fixed) {
-                    wallet.signal(Wallet::deposit, "deposit-1", 500);
-                  } else {
-                    wallet.signal(Wallet::deposit, 500);
-                  }
-                  break;
-                } catch (RefusedException | RequestOutcomeUnknownException retried) {
-                  assertThat(attempt).isLessThan(4);
-                }
+        .run(cluster -> {
+          var run = cluster.start(Wallet::run, "wallet");
+          var wallet = cluster.client().find(Wallet.class, "wallet");
+          for (int attempt = 1; attempt <= 4; attempt++) {
+            try {
+              if (fixed) {
+                wallet.signal(Wallet::deposit, "deposit-1", 500);
+              } else {
+                wallet.signal(Wallet::deposit, 500);
               }
-              assertThat(run.result()).isEqualTo(500);
-            });
+              break;
+            } catch (RefusedException | RequestOutcomeUnknownException retried) {
+              assertThat(attempt).isLessThan(4);
+            }
+          }
+          assertThat(run.result()).isEqualTo(500);
+        });
   }
 }

@@ -103,19 +103,16 @@ class CorrectApplicationTest {
   void passesUnderEveryPlan(int nodes, boolean everyNodeOwns) {
     BuggyApplicationsTest.plans(
             10 * BuggyApplicationsTest.SEED + nodes, BuggyApplicationsTest.TRIES_OF_CORRECT_CODE)
-        .forEach(
-            faults -> {
-              Bank bank = new Bank();
-              VirtualCluster.of(nodes)
-                  .owners(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER)
-                  .register(Account.class, bank)
-                  .worker(
-                      worker ->
-                          worker.handle(
-                              PAY, (cents, task) -> send(bank, cents, task.operationKey())))
-                  .faults(faults.with("worker"))
-                  .run(cluster -> use(cluster, bank));
-            });
+        .forEach(faults -> {
+          Bank bank = new Bank();
+          VirtualCluster.of(nodes)
+              .owners(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER)
+              .register(Account.class, bank)
+              .worker(worker ->
+                  worker.handle(PAY, (cents, task) -> send(bank, cents, task.operationKey())))
+              .faults(faults.with("worker"))
+              .run(cluster -> use(cluster, bank));
+        });
   }
 
   /** Has no deadline, and only steps that outlast an outage. */
@@ -169,19 +166,16 @@ class CorrectApplicationTest {
   void patientCodePassesUnderTheOptionalKinds(int nodes, boolean everyNodeOwns) {
     BuggyApplicationsTest.plans(
             10 * BuggyApplicationsTest.SEED + nodes, BuggyApplicationsTest.TRIES_OF_CORRECT_CODE)
-        .forEach(
-            faults -> {
-              Bank bank = new Bank();
-              VirtualCluster.of(nodes)
-                  .owners(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER)
-                  .register(PatientAccount.class, bank)
-                  .worker(
-                      worker ->
-                          worker.handle(
-                              PAY, (cents, task) -> send(bank, cents, task.operationKey())))
-                  .faults(faults.with("outage", "downtime", "worker"))
-                  .run(cluster -> usePatiently(cluster, bank));
-            });
+        .forEach(faults -> {
+          Bank bank = new Bank();
+          VirtualCluster.of(nodes)
+              .owners(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER)
+              .register(PatientAccount.class, bank)
+              .worker(worker ->
+                  worker.handle(PAY, (cents, task) -> send(bank, cents, task.operationKey())))
+              .faults(faults.with("outage", "downtime", "worker"))
+              .run(cluster -> usePatiently(cluster, bank));
+        });
   }
 
   private static void usePatiently(VirtualCluster cluster, Bank bank) {

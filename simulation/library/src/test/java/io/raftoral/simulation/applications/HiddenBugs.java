@@ -66,11 +66,10 @@ final class HiddenBugs {
       VirtualCluster.of(3)
           .register(type)
           .faults(faults)
-          .run(
-              cluster -> {
-                cluster.start(type, "onboarding", 20).result();
-                assertThat(bank.payments).hasSize(20);
-              });
+          .run(cluster -> {
+            cluster.start(type, "onboarding", 20).result();
+            assertThat(bank.payments).hasSize(20);
+          });
     };
   }
 
@@ -108,11 +107,10 @@ final class HiddenBugs {
       VirtualCluster.of(3)
           .register(Instalments.class, bank)
           .faults(faults)
-          .run(
-              cluster -> {
-                cluster.start(Instalments::run, "instalments", fixed ? 0 : buggy).result();
-                assertThat(bank.payments).hasSize(24);
-              });
+          .run(cluster -> {
+            cluster.start(Instalments::run, "instalments", fixed ? 0 : buggy).result();
+            assertThat(bank.payments).hasSize(24);
+          });
     };
   }
 
@@ -164,18 +162,17 @@ final class HiddenBugs {
     VirtualCluster.of(3)
         .register(Reservation.class, seats)
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(Reservation::run, "reservation", fixed);
-              cluster.advanceUpTo(Duration.ofMinutes(20));
-              try {
-                run.signal(Reservation::pay);
-              } catch (RefusedException tooLate) {
-                assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
-              }
-              boolean isPaid = run.result();
-              assertThat(seats.isReleased).as("the seat is released").isEqualTo(!isPaid);
-            });
+        .run(cluster -> {
+          var run = cluster.start(Reservation::run, "reservation", fixed);
+          cluster.advanceUpTo(Duration.ofMinutes(20));
+          try {
+            run.signal(Reservation::pay);
+          } catch (RefusedException tooLate) {
+            assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+          }
+          boolean isPaid = run.result();
+          assertThat(seats.isReleased).as("the seat is released").isEqualTo(!isPaid);
+        });
   }
 
   @DistributedWorkflow
@@ -221,11 +218,10 @@ final class HiddenBugs {
     VirtualCluster.of(3)
         .register(Return.class, bank)
         .faults(faults.with("outage", "downtime"))
-        .run(
-            cluster -> {
-              cluster.start(Return::run, "return", fixed).result();
-              assertThat(bank.payments).containsExactly(-1999);
-            });
+        .run(cluster -> {
+          cluster.start(Return::run, "return", fixed).result();
+          assertThat(bank.payments).containsExactly(-1999);
+        });
   }
 
   @DistributedWorkflow
@@ -253,22 +249,21 @@ final class HiddenBugs {
     VirtualCluster.of(3)
         .register(DailyReport.class, daysByKey)
         .faults(faults.with("downtime"))
-        .run(
-            cluster -> {
-              cluster
-                  .reliableClient()
-                  .schedules()
-                  .put(
-                      "report",
-                      ScheduleTiming.cron("45 23 * * *", ZoneOffset.UTC),
-                      DailyReport::run,
-                      fixed,
-                      ScheduleOptions.DEFAULT.withCatchUp(Duration.ofHours(6)));
-              cluster.advance(Duration.ofDays(2));
-              cluster.endFaults();
-              cluster.advance(Duration.ofMinutes(30));
-              assertThat(daysByKey.values()).containsExactlyInAnyOrder("2026-01-01", "2026-01-02");
-            });
+        .run(cluster -> {
+          cluster
+              .reliableClient()
+              .schedules()
+              .put(
+                  "report",
+                  ScheduleTiming.cron("45 23 * * *", ZoneOffset.UTC),
+                  DailyReport::run,
+                  fixed,
+                  ScheduleOptions.DEFAULT.withCatchUp(Duration.ofHours(6)));
+          cluster.advance(Duration.ofDays(2));
+          cluster.endFaults();
+          cluster.advance(Duration.ofMinutes(30));
+          assertThat(daysByKey.values()).containsExactlyInAnyOrder("2026-01-01", "2026-01-02");
+        });
   }
 
   private static final TaskType<String, String> DOWNLOAD = task("download");
@@ -292,24 +287,22 @@ final class HiddenBugs {
     ProcessLocal<List<String>> disk = ProcessLocal.of(ArrayList::new);
     VirtualCluster.of(3)
         .register(Conversion.class)
-        .worker(
-            worker ->
-                worker
-                    .handle(
-                        DOWNLOAD,
-                        (file, _) -> {
-                          REMOTE.run(() -> {});
-                          (fixed ? bucket : disk.get()).add(file);
-                          return file;
-                        })
-                    .handle(
-                        CONVERT,
-                        (file, _) ->
-                            (fixed ? bucket : disk.get()).contains(file) ? "converted" : "missing"))
+        .worker(worker ->
+            worker
+                .handle(
+                    DOWNLOAD,
+                    (file, _) -> {
+                      REMOTE.run(() -> {});
+                      (fixed ? bucket : disk.get()).add(file);
+                      return file;
+                    })
+                .handle(
+                    CONVERT,
+                    (file, _) ->
+                        (fixed ? bucket : disk.get()).contains(file) ? "converted" : "missing"))
         .faults(faults.with("worker"))
-        .run(
-            cluster ->
-                assertThat(cluster.start(Conversion::run, "conversion").result())
-                    .isEqualTo("converted"));
+        .run(cluster ->
+            assertThat(cluster.start(Conversion::run, "conversion").result())
+                .isEqualTo("converted"));
   }
 }

@@ -176,12 +176,11 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       run.input = input;
       run.messages = messages;
       runs.add(run);
-      receipts.replaceAll(
-          each ->
-              each.passedTo(
-                  last(),
-                  each.run >= first
-                      && (each.call instanceof Update || messages.contains(messageOf(each.call)))));
+      receipts.replaceAll(each ->
+          each.passedTo(
+              last(),
+              each.run >= first
+                  && (each.call instanceof Update || messages.contains(messageOf(each.call)))));
       return run;
     }
 

@@ -125,28 +125,25 @@ class ClientModelTest {
                 .dataDir(directory)
                 .register(ClientHistory.type(tokens))
                 .start()) {
-      forEachHistory(
-          (seed, rounds) -> {
-            ClientHistory history = new ClientHistory("w" + seed, tokens);
-            for (Round round : rounds) {
-              List<Callable<Object>> callers = new ArrayList<>();
-              for (Action action : round.actions) {
-                Call call = history.callFor(action);
-                int caller = callers.size();
-                callers.add(
-                    Executors.callable(
-                        () ->
-                            history
-                                .invoke(caller, call)
-                                .accept(
-                                    history.perform(node.client(), call, Duration.ofMillis(5)))));
-              }
-              for (Future<Object> caller : threads.invokeAll(callers)) {
-                caller.get();
-              }
-            }
-            history.finishAndCheck(node.client());
-          });
+      forEachHistory((seed, rounds) -> {
+        ClientHistory history = new ClientHistory("w" + seed, tokens);
+        for (Round round : rounds) {
+          List<Callable<Object>> callers = new ArrayList<>();
+          for (Action action : round.actions) {
+            Call call = history.callFor(action);
+            int caller = callers.size();
+            callers.add(
+                Executors.callable(() ->
+                    history
+                        .invoke(caller, call)
+                        .accept(history.perform(node.client(), call, Duration.ofMillis(5)))));
+          }
+          for (Future<Object> caller : threads.invokeAll(callers)) {
+            caller.get();
+          }
+        }
+        history.finishAndCheck(node.client());
+      });
     }
   }
 

@@ -165,16 +165,14 @@ class GeneratedRestoresTest {
           id + " completes: " + programs,
           () -> client.describe(id).summary().status() == RunStatus.COMPLETED);
     }
-    programs.forEach(
-        (id, program) ->
-            expectedPayments(id, program)
-                .forEach(
-                    payment -> {
-                      boolean reviewed = touched.contains(payer(payment));
-                      assertThat(Collections.frequency(paymentsByKey.values(), payment))
-                          .as("%s in %s of %s", payment, paymentsByKey, programs)
-                          .isBetween(1, reviewed ? 2 : 1);
-                    }));
+    programs.forEach((id, program) ->
+        expectedPayments(id, program)
+            .forEach(payment -> {
+              boolean reviewed = touched.contains(payer(payment));
+              assertThat(Collections.frequency(paymentsByKey.values(), payment))
+                  .as("%s in %s of %s", payment, paymentsByKey, programs)
+                  .isBetween(1, reviewed ? 2 : 1);
+            }));
   }
 
   private static String payer(String payment) {

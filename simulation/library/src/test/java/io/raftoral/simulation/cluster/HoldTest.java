@@ -135,18 +135,17 @@ class HoldTest {
             return shielded.call();
           }
         };
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> book(context, id + " refunded"));
-          if (id.equals("parent")) {
-            var _ = context.startChild(approval, "child", "");
-          }
-          return switch (id) {
-            case "control", "single" -> cleaning.call();
-            case "forked" -> context.all(List.of(cleaning, shipping)).toString();
-            default -> shipping.call();
-          };
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> book(context, id + " refunded"));
+      if (id.equals("parent")) {
+        var _ = context.startChild(approval, "child", "");
+      }
+      return switch (id) {
+        case "control", "single" -> cleaning.call();
+        case "forked" -> context.all(List.of(cleaning, shipping)).toString();
+        default -> shipping.call();
+      };
+    });
   }
 
   private boolean book(WorkflowContext context, String entry) {

@@ -165,12 +165,11 @@ class RandomDeferredWorkIT {
         "the end of all work",
         () ->
             NODES.stream()
-                .allMatch(
-                    node ->
-                        cluster.control.applied(node) == cluster.control.committed()
-                            && cluster.nextStep(node) == 0
-                            && cluster.engine(node).status().openRuns() == 0
-                            && cluster.engine(node).status().effectsInFlight() == 0));
+                .allMatch(node ->
+                    cluster.control.applied(node) == cluster.control.committed()
+                        && cluster.nextStep(node) == 0
+                        && cluster.engine(node).status().openRuns() == 0
+                        && cluster.engine(node).status().effectsInFlight() == 0));
     assertThat(NODES.stream().map(node -> cluster.engine(node).stateDigest().toString()).distinct())
         .hasSize(1);
     assertThat(wasDeferred).isTrue();

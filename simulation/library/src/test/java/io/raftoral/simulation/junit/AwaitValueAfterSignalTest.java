@@ -152,14 +152,13 @@ class AwaitValueAfterSignalTest {
     decline("w");
     useCardAfter("w", 300);
     assertThat(List.of(Change.LATEST, "settled"))
-        .map(
-            cursor ->
-                cluster
-                    .client()
-                    .changes("w", "status", cursor, Duration.ZERO)
-                    .changes()
-                    .getFirst()
-                    .value())
+        .map(cursor ->
+            cluster
+                .client()
+                .changes("w", "status", cursor, Duration.ZERO)
+                .changes()
+                .getFirst()
+                .value())
         .containsExactly("\"DECLINED\"", "\"CHARGING\"");
   }
 }

@@ -81,26 +81,23 @@ class ChildCancellationTest {
         yield context.shielded(() -> call(context, "finish"));
       }
       default ->
-          context.saga(
-              saga -> {
-                saga.compensateWith(
-                    () -> {
-                      context.sleep(MINUTE);
-                      call(context, "release");
-                    });
-                call(context, "reserve");
-                context.sleep(DAY);
-                return "reserved";
-              });
+          context.saga(saga -> {
+            saga.compensateWith(() -> {
+              context.sleep(MINUTE);
+              call(context, "release");
+            });
+            call(context, "reserve");
+            context.sleep(DAY);
+            return "reserved";
+          });
     };
   }
 
   private String awaitChild(WorkflowContext context, String kind) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> call(context, "refund"));
-          return context.startChild(child, context.workflowId() + "c", kind).result();
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> call(context, "refund"));
+      return context.startChild(child, context.workflowId() + "c", kind).result();
+    });
   }
 
   private RunStatus status(String id) {
@@ -126,11 +123,10 @@ class ChildCancellationTest {
     cluster
         .everyStepOf(parent, "p", "")
         .withRequestsAfter(MINUTE, client -> client.cancel("p", "stop"))
-        .withCheck(
-            _ -> {
-              assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
-              assertThat(List.of(status("p"), status("pc"))).containsOnly(RunStatus.CANCELLED);
-            })
+        .withCheck(_ -> {
+          assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
+          assertThat(List.of(status("p"), status("pc"))).containsOnly(RunStatus.CANCELLED);
+        })
         .survives(disaster);
   }
 
@@ -150,11 +146,10 @@ class ChildCancellationTest {
         };
     cluster
         .everyStepOf(parent, "p", "")
-        .withCheck(
-            run -> {
-              assertThat(run.result()).isEqualTo("\"CANCELLED\"");
-              assertThat(calls.values()).containsExactly("reserve pc", "release pc");
-            })
+        .withCheck(run -> {
+          assertThat(run.result()).isEqualTo("\"CANCELLED\"");
+          assertThat(calls.values()).containsExactly("reserve pc", "release pc");
+        })
         .survives(Disaster.LEADER_CRASH);
   }
 
@@ -173,49 +168,45 @@ class ChildCancellationTest {
 
   @Test
   void inheritedChildCompensates() {
-    startAndCancel(
-        (context, input) -> {
-          if (input.isEmpty()) {
-            return context.continueAsNew(
-                context.startChild(child, "pc", "saga").id(),
-                ContinueOptions.DEFAULT.withChildren());
-          }
-          try {
-            return context.child(input, String.class).result();
-          } finally {
-            context.shielded(() -> call(context, "refund"));
-          }
-        });
+    startAndCancel((context, input) -> {
+      if (input.isEmpty()) {
+        return context.continueAsNew(
+            context.startChild(child, "pc", "saga").id(), ContinueOptions.DEFAULT.withChildren());
+      }
+      try {
+        return context.child(input, String.class).result();
+      } finally {
+        context.shielded(() -> call(context, "refund"));
+      }
+    });
     assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
   }
 
   @Test
   void childrenOfParallelBranchesCompensateBeforeTheParent() {
-    startAndCancel(
-        (context, _) -> {
-          try {
-            return context
-                .all(List.of("a", "b"), id -> context.startChild(child, id, "saga").result())
-                .toString();
-          } finally {
-            context.shielded(() -> call(context, "refund"));
-          }
-        });
+    startAndCancel((context, _) -> {
+      try {
+        return context
+            .all(List.of("a", "b"), id -> context.startChild(child, id, "saga").result())
+            .toString();
+      } finally {
+        context.shielded(() -> call(context, "refund"));
+      }
+    });
     assertThat(List.copyOf(calls.values())).contains("release a", "release b").endsWith("refund p");
     assertThat(status("p")).isEqualTo(RunStatus.CANCELLED);
   }
 
   @Test
   void childCompensatesIfTheParentCatchesTheCancellationElsewhereAndCompletes() {
-    startAndCancel(
-        (context, _) -> {
-          context.startChild(child, "pc", "saga");
-          try {
-            return context.receive("never", String.class);
-          } catch (WorkflowCancelledException _) {
-            return "caught";
-          }
-        });
+    startAndCancel((context, _) -> {
+      context.startChild(child, "pc", "saga");
+      try {
+        return context.receive("never", String.class);
+      } catch (WorkflowCancelledException _) {
+        return "caught";
+      }
+    });
     assertThat(status("p")).isEqualTo(RunStatus.COMPLETED);
     assertThat(calls.values()).containsExactly("reserve pc", "release pc");
   }
@@ -239,17 +230,16 @@ class ChildCancellationTest {
   @CsvSource({"false, 30", "true, 60"})
   void parentWaitsThirtyMinutesForAChildThatIgnoresCancellationEvenAcrossARestart(
       boolean inSaga, int minutes) {
-    startAndCancel(
-        (context, _) -> {
-          if (inSaga) {
-            return awaitChild(context, "ignoring");
-          }
-          try {
-            return context.startChild(child, "pc", "ignoring").result();
-          } finally {
-            context.shielded(() -> call(context, "refund"));
-          }
-        });
+    startAndCancel((context, _) -> {
+      if (inSaga) {
+        return awaitChild(context, "ignoring");
+      }
+      try {
+        return context.startChild(child, "pc", "ignoring").result();
+      } finally {
+        context.shielded(() -> call(context, "refund"));
+      }
+    });
     cluster.restartAll();
     cluster.advance(MINUTE.multipliedBy(minutes - 11L));
     assertThat(calls).isEmpty();
@@ -270,26 +260,23 @@ class ChildCancellationTest {
 
   @Test
   void childStartedAfterTheCancellationIsNotCancelled() {
-    startAndCancel(
-        (context, _) -> {
-          try {
-            return context.receive("never", String.class);
-          } finally {
-            context.shielded(() -> context.startChild(child, "pc", "cleanup").result());
-          }
-        });
+    startAndCancel((context, _) -> {
+      try {
+        return context.receive("never", String.class);
+      } finally {
+        context.shielded(() -> context.startChild(child, "pc", "cleanup").result());
+      }
+    });
     assertThat(calls.values()).containsExactly("clean pc");
   }
 
   @Test
   void childStartedByACompensationIsNotCancelled() {
-    startAndCancel(
-        (context, _) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> context.startChild(child, "pc", "cleanup").result());
-                  throw new IllegalStateException("declined");
-                }));
+    startAndCancel((context, _) ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> context.startChild(child, "pc", "cleanup").result());
+          throw new IllegalStateException("declined");
+        }));
     assertThat(calls.values()).containsExactly("clean pc");
   }
 
@@ -305,11 +292,10 @@ class ChildCancellationTest {
 
   @Test
   void explicitPoliciesApplyOnlyWhenTheParentEnds() {
-    startAndCancel(
-        (context, _) -> {
-          context.startChild(child, "a", "saga", ParentClosePolicy.ABANDON);
-          return context.startChild(child, "t", "saga", ParentClosePolicy.TERMINATE).result();
-        });
+    startAndCancel((context, _) -> {
+      context.startChild(child, "a", "saga", ParentClosePolicy.ABANDON);
+      return context.startChild(child, "t", "saga", ParentClosePolicy.TERMINATE).result();
+    });
     assertThat(status("a")).isEqualTo(RunStatus.RUNNING);
     assertThat(status("t")).isEqualTo(RunStatus.TERMINATED);
   }

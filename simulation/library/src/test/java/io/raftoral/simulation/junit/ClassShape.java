@@ -192,7 +192,8 @@ record ClassShape(
                 public Builder id(String id) { i = id; return this; }
                 public Builder data(TYPE data) { d = data; return this; }
                 public Bean build() { return new Bean(i, d, 0); }
-              }""";
+              }\
+              """;
         };
     String sample =
         switch (place) {
@@ -204,18 +205,18 @@ record ClassShape(
           default -> "Bean sample() { return bean(); }";
         };
     return """
-        class %s {
-          %s
-          public static final class Bean %s {
-            public String id;
-            %s
-            %s
-            private Bean(String i, TYPE d, int unused) { %s; id = i; }
-          }
-          static Bean bean() { return new Bean("id", %s, 0); }
-          static %s
-        }
-        """
+    class %s {
+      %s
+      public static final class Bean %s {
+        public String id;
+        %s
+        %s
+        private Bean(String i, TYPE d, int unused) { %s; id = i; }
+      }
+      static Bean bean() { return new Bean("id", %s, 0); }
+      static %s
+    }
+    """
         .formatted(
             name,
             inherits

@@ -107,23 +107,22 @@ class ClassShapesTest {
       try (SimulatedCluster cluster = builder.build().open()) {
         for (Sample sample : batch) {
           uses(cluster.client(), sample)
-              .forEach(
-                  (use, action) -> {
-                    String outcome = outcome(action);
-                    boolean isEqual = outcome.equals(fields(sample.value));
-                    arrived.add(isEqual);
-                    if (sample.shape.mustRoundTrip()) {
-                      softly
-                          .assertThat(outcome)
-                          .as("%s of %s", use, sample.shape)
-                          .isEqualTo(fields(sample.value));
-                    } else if (!isEqual) {
-                      softly
-                          .assertThat(outcome)
-                          .as("%s of %s", use, sample.shape)
-                          .containsPattern("field \"data\" .*; (add|give|use|make|declare) ");
-                    }
-                  });
+              .forEach((use, action) -> {
+                String outcome = outcome(action);
+                boolean isEqual = outcome.equals(fields(sample.value));
+                arrived.add(isEqual);
+                if (sample.shape.mustRoundTrip()) {
+                  softly
+                      .assertThat(outcome)
+                      .as("%s of %s", use, sample.shape)
+                      .isEqualTo(fields(sample.value));
+                } else if (!isEqual) {
+                  softly
+                      .assertThat(outcome)
+                      .as("%s of %s", use, sample.shape)
+                      .containsPattern("field \"data\" .*; (add|give|use|make|declare) ");
+                }
+              });
         }
       }
     }

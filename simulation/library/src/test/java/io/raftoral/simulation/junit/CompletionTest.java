@@ -93,14 +93,13 @@ class CompletionTest {
   @Test
   void anEarlyResponseIsKeptAcrossARestartAndTheFirstOneWins() {
     WorkflowHandle<String> run =
-        start(
-            (context, input) -> {
-              Completion<Report> scan = submit(context, "a");
-              context.sleep(Duration.ofMinutes(2));
-              Report report = scan.await();
-              context.sleep(Duration.ofMinutes(2));
-              return report + " " + scan.await(HOUR).orElseThrow();
-            });
+        start((context, input) -> {
+          Completion<Report> scan = submit(context, "a");
+          context.sleep(Duration.ofMinutes(2));
+          Report report = scan.await();
+          context.sleep(Duration.ofMinutes(2));
+          return report + " " + scan.await(HOUR).orElseThrow();
+        });
 
     client.complete(token("a"), new Report(1));
     cluster.restartAll();
@@ -121,11 +120,8 @@ class CompletionTest {
   @Test
   void aLateResponseNeverCompletesALaterWait() {
     WorkflowHandle<String> run =
-        start(
-            (context, input) ->
-                submit(context, "a").await(Duration.ofMinutes(1))
-                    + " "
-                    + submit(context, "b").await());
+        start((context, input) ->
+            submit(context, "a").await(Duration.ofMinutes(1)) + " " + submit(context, "b").await());
     cluster.advance(Duration.ofMinutes(2));
 
     client.complete(token("a"), new Report(1));
@@ -138,15 +134,14 @@ class CompletionTest {
   @Test
   void responsesToAnEarlierRunNeitherCompleteNorAccumulateInLaterRuns() {
     WorkflowHandle<String> run =
-        start(
-            (context, round) -> {
-              Completion<Report> scan = submit(context, "job" + round);
-              if (round == 2) {
-                return scan.await().toString();
-              }
-              context.sleep(Duration.ofMinutes(1));
-              return context.continueAsNew(round + 1);
-            });
+        start((context, round) -> {
+          Completion<Report> scan = submit(context, "job" + round);
+          if (round == 2) {
+            return scan.await().toString();
+          }
+          context.sleep(Duration.ofMinutes(1));
+          return context.continueAsNew(round + 1);
+        });
 
     client.complete(token("job0"), new Report(0));
     assertThat(run.describe().signals()).hasSize(1);
@@ -165,12 +160,11 @@ class CompletionTest {
   @Test
   void aRestartKeepsOnlyTheTokensThatItsJournalHas() {
     WorkflowHandle<String> run =
-        start(
-            (context, input) -> {
-              Completion<Report> first = submit(context, "a");
-              Completion<Report> second = submit(context, "b");
-              return first.await().findings() + " " + second.await().findings();
-            });
+        start((context, input) -> {
+          Completion<Report> first = submit(context, "a");
+          Completion<Report> second = submit(context, "b");
+          return first.await().findings() + " " + second.await().findings();
+        });
     String discardedToken = token("b");
     client.restart(run.id(), 2, LaterSignals.DROP, "restart");
     cluster.advance(Duration.ofSeconds(1));
@@ -197,14 +191,13 @@ class CompletionTest {
   @Test
   void completionsWithTheSameNameMayBePendingConcurrently() {
     WorkflowHandle<String> run =
-        start(
-            (context, input) -> {
-              Completion<Report> first = submit(context, "a");
-              Completion<Report> second = submit(context, "b");
-              List<Integer> parallel =
-                  context.all(List.of("c", "d"), job -> submit(context, job).await().findings());
-              return first.await().findings() + " " + second.await().findings() + " " + parallel;
-            });
+        start((context, input) -> {
+          Completion<Report> first = submit(context, "a");
+          Completion<Report> second = submit(context, "b");
+          List<Integer> parallel =
+              context.all(List.of("c", "d"), job -> submit(context, job).await().findings());
+          return first.await().findings() + " " + second.await().findings() + " " + parallel;
+        });
 
     for (String job : List.of("d", "b", "c", "a")) {
       client.complete(token(job), new Report(job.charAt(0) - 'a'));
@@ -216,15 +209,14 @@ class CompletionTest {
   @Test
   void aTokenStaysValidAfterATimeoutAndAFailureReachesTheWorkflow() {
     WorkflowHandle<String> run =
-        start(
-            (context, input) -> {
-              Completion<Report> scan = submit(context, "a");
-              try {
-                return scan.await(Duration.ofSeconds(5)).orElseGet(scan::await).toString();
-              } catch (SideEffectFailedException failed) {
-                return failed.failureMessage();
-              }
-            });
+        start((context, input) -> {
+          Completion<Report> scan = submit(context, "a");
+          try {
+            return scan.await(Duration.ofSeconds(5)).orElseGet(scan::await).toString();
+          } catch (SideEffectFailedException failed) {
+            return failed.failureMessage();
+          }
+        });
     cluster.advance(Duration.ofMinutes(1));
 
     client.fail(token("a"), "the \"file\" is encrypted");
@@ -265,14 +257,13 @@ class CompletionTest {
   @Test
   void anUnreadableResponseThatNoNodeCouldCheckFailsTheWait() {
     WorkflowHandle<String> run =
-        start(
-            (context, input) -> {
-              Completion<Report> scan = submit(context, "a");
-              // With two result types under one name, the nodes cannot tell which one applies.
-              var _ = context.completion("scan", String.class);
-              context.sleep(Duration.ofMinutes(10));
-              return scan.await().toString();
-            });
+        start((context, input) -> {
+          Completion<Report> scan = submit(context, "a");
+          // With two result types under one name, the nodes cannot tell which one applies.
+          var _ = context.completion("scan", String.class);
+          context.sleep(Duration.ofMinutes(10));
+          return scan.await().toString();
+        });
     cluster.advance(Duration.ofMinutes(5));
 
     client.completeJson(token("a"), "[1]");

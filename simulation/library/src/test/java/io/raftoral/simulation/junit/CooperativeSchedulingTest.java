@@ -223,13 +223,12 @@ class CooperativeSchedulingTest {
     cluster
         .everyStepOf(Plan::run, "w")
         .withRequestsAfter(MINUTE, _ -> submitUpdate("upgrade", "u1", "null"))
-        .withCheck(
-            run -> {
-              assertThat(run.result()).isEqualTo("5000");
-              assertThat(calls.values()).containsExactly("charge 5000");
-              assertThat(cluster.client().handle("w").update("upgrade", "u1", String.class, null))
-                  .isEqualTo("receipt for 5000");
-            })
+        .withCheck(run -> {
+          assertThat(run.result()).isEqualTo("5000");
+          assertThat(calls.values()).containsExactly("charge 5000");
+          assertThat(cluster.client().handle("w").update("upgrade", "u1", String.class, null))
+              .isEqualTo("receipt for 5000");
+        })
         .survives(disaster);
   }
 
@@ -238,11 +237,10 @@ class CooperativeSchedulingTest {
   void boundedFanOutSendsEachMailOnceWithACrashAtEveryStep(Disaster disaster) {
     cluster
         .everyStepOf(Campaign::run, "w", 7, 3)
-        .withCheck(
-            run -> {
-              assertThat(run.result()).isEqualTo("true");
-              assertThat(calls.values()).hasSize(7).doesNotHaveDuplicates();
-            })
+        .withCheck(run -> {
+          assertThat(run.result()).isEqualTo("true");
+          assertThat(calls.values()).hasSize(7).doesNotHaveDuplicates();
+        })
         .survives(disaster);
   }
 
@@ -264,23 +262,22 @@ class CooperativeSchedulingTest {
   @Test
   void itemsDoNotStartAfterAFailure() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              List<Integer> started = new ArrayList<>();
-              try {
-                context.all(
-                    List.of(1, 2, 3, 4),
-                    2,
-                    item -> {
-                      started.add(item);
-                      context.sleep(MINUTE.multipliedBy(item));
-                      throw new IllegalStateException();
-                    });
-              } catch (IllegalStateException _) {
-                return started.toString();
-              }
-              return "no failure";
-            });
+        start((context, _) -> {
+          List<Integer> started = new ArrayList<>();
+          try {
+            context.all(
+                List.of(1, 2, 3, 4),
+                2,
+                item -> {
+                  started.add(item);
+                  context.sleep(MINUTE.multipliedBy(item));
+                  throw new IllegalStateException();
+                });
+          } catch (IllegalStateException _) {
+            return started.toString();
+          }
+          return "no failure";
+        });
     assertThat(run.result()).isEqualTo("[1, 2]");
   }
 
@@ -312,42 +309,40 @@ class CooperativeSchedulingTest {
   @Test
   void effectSeesTheVariablesAsTheyWereWhenItWasCalled() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              ReplicatedVar<String> shared = context.replicated("shared", String.class, "");
-              return context
-                  .all(
-                      List.of("a", "b"),
-                      item -> {
-                        shared.set(item);
-                        return context
-                            .sideEffect("read", String.class, _ -> shared.get())
-                            .withTimeout(Duration.ofHours(1))
-                            .call();
-                      })
-                  .toString();
-            });
+        start((context, _) -> {
+          ReplicatedVar<String> shared = context.replicated("shared", String.class, "");
+          return context
+              .all(
+                  List.of("a", "b"),
+                  item -> {
+                    shared.set(item);
+                    return context
+                        .sideEffect("read", String.class, _ -> shared.get())
+                        .withTimeout(Duration.ofHours(1))
+                        .call();
+                  })
+              .toString();
+        });
     assertThat(run.result()).isEqualTo("[a, b]");
   }
 
   @Test
   void handlerExcludesOtherCodeUntilItsEffectsHaveEnded() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              List<String> log = new ArrayList<>();
-              context.onSignal(
-                  "pay",
-                  String.class,
-                  (String name) -> {
-                    log.add("begin " + name);
-                    context.all(List.of(name + 1, name + 2), this::slowCall);
-                    log.add("end " + name);
-                  });
-              context.sleep(MINUTE);
-              log.add("timer");
-              return log.toString();
-            });
+        start((context, _) -> {
+          List<String> log = new ArrayList<>();
+          context.onSignal(
+              "pay",
+              String.class,
+              (String name) -> {
+                log.add("begin " + name);
+                context.all(List.of(name + 1, name + 2), this::slowCall);
+                log.add("end " + name);
+              });
+          context.sleep(MINUTE);
+          log.add("timer");
+          return log.toString();
+        });
     run.signal("pay", "a");
     run.signal("pay", "b");
     cluster.advance(Duration.ofHours(1));
@@ -358,14 +353,13 @@ class CooperativeSchedulingTest {
   @Test
   void signalThatArrivedInTimeBeatsATimerThatExpiredBehindAHandler() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              context.onSignal("pay", String.class, this::slowCall);
-              return context.race(
-                  List.of(
-                      after(MINUTE, () -> "expired"),
-                      () -> context.<String>receive("reply", String.class)));
-            });
+        start((context, _) -> {
+          context.onSignal("pay", String.class, this::slowCall);
+          return context.race(
+              List.of(
+                  after(MINUTE, () -> "expired"),
+                  () -> context.<String>receive("reply", String.class)));
+        });
     run.signal("pay", "a");
     run.signal("reply", "in time");
     assertThat(run.result()).isEqualTo("in time");
@@ -374,17 +368,16 @@ class CooperativeSchedulingTest {
   @Test
   void timersThatExpiredDuringAnOutageFireInDeadlineOrder() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              List<Integer> fired = new ArrayList<>();
-              context.all(
-                  List.of(5, 2, 4, 1, 3),
-                  minutes -> {
-                    context.sleep(MINUTE.multipliedBy(minutes));
-                    return fired.add(minutes);
-                  });
-              return fired.toString();
-            });
+        start((context, _) -> {
+          List<Integer> fired = new ArrayList<>();
+          context.all(
+              List.of(5, 2, 4, 1, 3),
+              minutes -> {
+                context.sleep(MINUTE.multipliedBy(minutes));
+                return fired.add(minutes);
+              });
+          return fired.toString();
+        });
     cluster.nodes().forEach(cluster::kill);
     cluster.advance(MINUTE.multipliedBy(6));
     cluster.nodes().forEach(cluster::restart);
@@ -394,16 +387,15 @@ class CooperativeSchedulingTest {
   @Test
   void loserOfARaceLeavesItsSignalInTheInbox() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              context.sleep(MINUTE);
-              String first =
-                  context.race(
-                      List.<Callable<String>>of(
-                          () -> context.receive("a", String.class),
-                          () -> context.receive("b", String.class)));
-              return first + context.poll("a", String.class).orElse("lost");
-            });
+        start((context, _) -> {
+          context.sleep(MINUTE);
+          String first =
+              context.race(
+                  List.<Callable<String>>of(
+                      () -> context.receive("a", String.class),
+                      () -> context.receive("b", String.class)));
+          return first + context.poll("a", String.class).orElse("lost");
+        });
     run.signal("b", "1");
     run.signal("a", "2");
     assertThat(run.result()).isEqualTo("12");
@@ -412,64 +404,61 @@ class CooperativeSchedulingTest {
   @Test
   void conditionHoldsWhenItsBranchResumes() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              int[] inside = {0};
-              return context
-                  .all(
-                      List.of(1, 2, 3),
-                      _ -> {
-                        context.await(() -> inside[0] == 0);
-                        int seen = ++inside[0];
-                        context.sleep(MINUTE);
-                        inside[0]--;
-                        return seen;
-                      })
-                  .toString();
-            });
+        start((context, _) -> {
+          int[] inside = {0};
+          return context
+              .all(
+                  List.of(1, 2, 3),
+                  _ -> {
+                    context.await(() -> inside[0] == 0);
+                    int seen = ++inside[0];
+                    context.sleep(MINUTE);
+                    inside[0]--;
+                    return seen;
+                  })
+              .toString();
+        });
     assertThat(run.result()).isEqualTo("[1, 1, 1]");
   }
 
   @Test
   void conditionMayCallOperationsAndThrowsInItsOwnBranch() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              Instant start = context.now();
-              List<String> items = new ArrayList<>(List.of("a"));
-              return context.any(
-                  List.of(
-                      when(() -> items.getFirst().isEmpty(), () -> "empty"),
-                      when(() -> context.now().isAfter(start.plus(MINUTE)), () -> "late"),
-                      after(
-                          DAY,
-                          () -> {
-                            items.clear();
-                            return after(DAY, () -> "timer").call();
-                          })));
-            });
+        start((context, _) -> {
+          Instant start = context.now();
+          List<String> items = new ArrayList<>(List.of("a"));
+          return context.any(
+              List.of(
+                  when(() -> items.getFirst().isEmpty(), () -> "empty"),
+                  when(() -> context.now().isAfter(start.plus(MINUTE)), () -> "late"),
+                  after(
+                      DAY,
+                      () -> {
+                        items.clear();
+                        return after(DAY, () -> "timer").call();
+                      })));
+        });
     assertThat(run.result()).isEqualTo("late");
   }
 
   @Test
   void readyHandlerFinishesAndWaitingHandlerIsCancelledWhenTheRunEnds() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              Set<String> reached = new HashSet<>();
-              context.onUpdate(
-                  "await",
-                  String.class,
-                  String.class,
-                  (String _) -> {},
-                  (String state) -> {
-                    context.await(() -> reached.contains(state));
-                    return effect(state).call();
-                  });
-              context.sleep(MINUTE);
-              reached.add("shipped");
-              return "done";
-            });
+        start((context, _) -> {
+          Set<String> reached = new HashSet<>();
+          context.onUpdate(
+              "await",
+              String.class,
+              String.class,
+              (String _) -> {},
+              (String state) -> {
+                context.await(() -> reached.contains(state));
+                return effect(state).call();
+              });
+          context.sleep(MINUTE);
+          reached.add("shipped");
+          return "done";
+        });
     WorkflowHandle<?> handle = cluster.client().handle("w");
     submitUpdate("await", "u1", "\"shipped\"");
     submitUpdate("await", "u2", "\"returned\"");
@@ -483,23 +472,22 @@ class CooperativeSchedulingTest {
   @Test
   void runContinuesAsNewAfterItsHandlersHaveFinished() {
     SimulatedRun<String> run =
-        start(
-            (context, input) -> {
-              if (!input.isEmpty()) {
-                return input;
-              }
-              StringBuilder state = new StringBuilder("got ");
-              context.onSignal(
-                  "add",
-                  String.class,
-                  (String item) -> {
-                    context.sleep(DAY);
-                    state.append(item);
-                  });
-              context.sleep(MINUTE);
-              context.await(context::handlersFinished);
-              return context.continueAsNew(state.toString());
-            });
+        start((context, input) -> {
+          if (!input.isEmpty()) {
+            return input;
+          }
+          StringBuilder state = new StringBuilder("got ");
+          context.onSignal(
+              "add",
+              String.class,
+              (String item) -> {
+                context.sleep(DAY);
+                state.append(item);
+              });
+          context.sleep(MINUTE);
+          context.await(context::handlersFinished);
+          return context.continueAsNew(state.toString());
+        });
     run.signal("add", "a");
     assertThat(run.result()).isEqualTo("got a");
   }
@@ -508,21 +496,19 @@ class CooperativeSchedulingTest {
   void exceptionOfAWaitingSignalHandlerCompensatesAStoredEdition1Run() {
     cluster.deploy(plain.withOldRules(OldRules.EDITION_1));
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              context.onSignal(
-                  "fail",
-                  String.class,
-                  (String why) -> {
-                    context.sleep(MINUTE);
-                    throw new IllegalStateException(why);
-                  });
-              return context.saga(
-                  saga -> {
-                    saga.compensateWith(() -> effect("refund").call());
-                    return context.race(List.of(after(DAY, () -> "done")));
-                  });
-            });
+        start((context, _) -> {
+          context.onSignal(
+              "fail",
+              String.class,
+              (String why) -> {
+                context.sleep(MINUTE);
+                throw new IllegalStateException(why);
+              });
+          return context.saga(saga -> {
+            saga.compensateWith(() -> effect("refund").call());
+            return context.race(List.of(after(DAY, () -> "done")));
+          });
+        });
     run.signal("fail", "broken");
     assertThatThrownBy(run::result).hasMessageContaining("broken");
     assertThat(calls.values()).containsExactly("refund");
@@ -531,23 +517,20 @@ class CooperativeSchedulingTest {
   @Test
   void cancellationInterruptsAnExclusiveHandlerWhichCompensates() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              context.onSignal(
-                  "pay",
-                  String.class,
-                  (String name) ->
-                      context.saga(
-                          saga -> {
-                            saga.compensateWith(
-                                () -> {
-                                  context.sleep(MINUTE);
-                                  effect("release").call();
-                                });
-                            return slowCall(name);
-                          }));
-              return when(() -> false, () -> "").call();
-            });
+        start((context, _) -> {
+          context.onSignal(
+              "pay",
+              String.class,
+              (String name) ->
+                  context.saga(saga -> {
+                    saga.compensateWith(() -> {
+                      context.sleep(MINUTE);
+                      effect("release").call();
+                    });
+                    return slowCall(name);
+                  }));
+          return when(() -> false, () -> "").call();
+        });
     run.signal("pay", "a");
     cluster.advance(MINUTE);
     run.cancel("stop");
@@ -587,9 +570,8 @@ class CooperativeSchedulingTest {
 
   @Test
   void historyShowsTheKeysThatConcurrentEffectsUsed() {
-    start(
-            (context, _) ->
-                context.all(List.of("a", "b", "c"), 2, item -> effect(item).call()).toString())
+    start((context, _) ->
+            context.all(List.of("a", "b", "c"), 2, item -> effect(item).call()).toString())
         .result();
     assertThat(
             cluster
@@ -605,19 +587,18 @@ class CooperativeSchedulingTest {
   void openForkKeepsItsConcurrencyAndItsSchedulerAfterADeployment() {
     int[] atOnce = {1};
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              StringBuilder log = new StringBuilder();
-              context.all(
-                  List.of("a", "b", "c"),
-                  atOnce[0],
-                  item -> {
-                    log.append(item);
-                    context.sleep(DAY);
-                    return log.append(item);
-                  });
-              return log.toString();
-            });
+        start((context, _) -> {
+          StringBuilder log = new StringBuilder();
+          context.all(
+              List.of("a", "b", "c"),
+              atOnce[0],
+              item -> {
+                log.append(item);
+                context.sleep(DAY);
+                return log.append(item);
+              });
+          return log.toString();
+        });
     cluster.advance(DAY.plus(MINUTE));
     atOnce[0] = 3;
     cluster.deploy(plain);
@@ -628,26 +609,25 @@ class CooperativeSchedulingTest {
   @Test
   void schedulingOrderIsPartOfTheFormat() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              ReplicatedVar<String> log = context.replicated("log", String.class, "");
-              BooleanSupplier handled = () -> log.get().contains("H");
-              context.onSignal(
-                  "go",
-                  Void.class,
-                  _ -> {
-                    log.update(text -> text + "H");
-                    effect("charge").withDelivery(Delivery.AT_MOST_ONCE).call();
-                    log.update(text -> text + "h");
-                  });
-              context.all(
-                  List.of(
-                      when(handled, () -> log.update(text -> text + "a")),
-                      when(handled, () -> log.update(text -> text + "b")),
-                      () -> log.update(text -> text + "c")),
-                  2);
-              return log.get();
-            });
+        start((context, _) -> {
+          ReplicatedVar<String> log = context.replicated("log", String.class, "");
+          BooleanSupplier handled = () -> log.get().contains("H");
+          context.onSignal(
+              "go",
+              Void.class,
+              _ -> {
+                log.update(text -> text + "H");
+                effect("charge").withDelivery(Delivery.AT_MOST_ONCE).call();
+                log.update(text -> text + "h");
+              });
+          context.all(
+              List.of(
+                  when(handled, () -> log.update(text -> text + "a")),
+                  when(handled, () -> log.update(text -> text + "b")),
+                  () -> log.update(text -> text + "c")),
+              2);
+          return log.get();
+        });
     run.signal("go", null);
     assertThat(run.result()).isEqualTo("Hhacb");
     assertThat(
@@ -675,14 +655,13 @@ class CooperativeSchedulingTest {
 
   @Test
   void restartInsideAForkKeepsFinishedItems() {
-    start(
-            (context, _) ->
-                context
-                    .all(
-                        List.of("a", "b"),
-                        1,
-                        item -> effect(item).withDelivery(Delivery.AT_MOST_ONCE).call())
-                    .toString())
+    start((context, _) ->
+            context
+                .all(
+                    List.of("a", "b"),
+                    1,
+                    item -> effect(item).withDelivery(Delivery.AT_MOST_ONCE).call())
+                .toString())
         .result();
     long secondIntent =
         cluster
@@ -701,11 +680,8 @@ class CooperativeSchedulingTest {
   void aStoredThreadsRunContinuesAsACooperativeRun() {
     cluster.deploy(plain.withOldRules(OldRules.THREADS));
     SimulatedRun<String> run =
-        start(
-            (context, input) ->
-                input.isEmpty()
-                    ? context.continueAsNew(context.receive("next", String.class))
-                    : input);
+        start((context, input) ->
+            input.isEmpty() ? context.continueAsNew(context.receive("next", String.class)) : input);
     cluster.rollBack();
     assertThat(scheduling()).isEqualTo(Scheduling.THREADS);
     run.signal("next", "done");
@@ -729,16 +705,15 @@ class CooperativeSchedulingTest {
   @Test
   void handlerThatStartedInTimeWinsAgainstATimerThatExpiresDuringItsCharge() {
     SimulatedRun<String> run =
-        start(
-            (context, _) -> {
-              List<String> log = new ArrayList<>();
-              context.onSignal("convert", Void.class, _ -> log.add(slowCall("charge")));
-              context.race(
-                  List.of(
-                      after(MINUTE, () -> "" + log.add("expired")),
-                      when(() -> !log.isEmpty(), () -> "" + log.add("converted"))));
-              return log.toString();
-            });
+        start((context, _) -> {
+          List<String> log = new ArrayList<>();
+          context.onSignal("convert", Void.class, _ -> log.add(slowCall("charge")));
+          context.race(
+              List.of(
+                  after(MINUTE, () -> "" + log.add("expired")),
+                  when(() -> !log.isEmpty(), () -> "" + log.add("converted"))));
+          return log.toString();
+        });
     run.signal("convert", null);
     cluster.advance(Duration.ofHours(1));
     cluster.restartAll();

@@ -29,21 +29,19 @@ class DeadlinesTest {
           Integer.class,
           String.class,
           (context, days) ->
-              context.saga(
-                  saga -> {
-                    saga.compensateWith(
-                        () ->
-                            context
-                                .sideEffect("refund", Boolean.class, call -> bank.add("refund"))
-                                .withTimeout(Duration.ofHours(1))
-                                .call());
+              context.saga(saga -> {
+                saga.compensateWith(() ->
                     context
-                        .sideEffect("charge", Boolean.class, call -> bank.add("charge"))
+                        .sideEffect("refund", Boolean.class, call -> bank.add("refund"))
                         .withTimeout(Duration.ofHours(1))
-                        .call();
-                    context.sleep(Duration.ofDays(days));
-                    return "sent";
-                  }));
+                        .call());
+                context
+                    .sideEffect("charge", Boolean.class, call -> bank.add("charge"))
+                    .withTimeout(Duration.ofHours(1))
+                    .call();
+                context.sleep(Duration.ofDays(days));
+                return "sent";
+              }));
 
   @Test
   void aChargeIsRefundedWhenTheOrderTimesOut() {

@@ -31,17 +31,16 @@ class DefaultFinishOnCancelTest {
     }
 
     public String run(String options) {
-      return Workflow.saga(
-          saga -> {
-            saga.compensateWith(this::refund);
-            switch (options) {
-              case "timeout" -> byDefault();
-              case "finishOnCancel = false" -> interrupted();
-              case "cancellationWait" -> awaited();
-              default -> withoutAttemptTimeout();
-            }
-            return "paid";
-          });
+      return Workflow.saga(saga -> {
+        saga.compensateWith(this::refund);
+        switch (options) {
+          case "timeout" -> byDefault();
+          case "finishOnCancel = false" -> interrupted();
+          case "cancellationWait" -> awaited();
+          default -> withoutAttemptTimeout();
+        }
+        return "paid";
+      });
     }
 
     @SideEffect(timeout = "10s")

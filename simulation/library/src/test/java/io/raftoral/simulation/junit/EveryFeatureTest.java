@@ -33,20 +33,19 @@ class EveryFeatureTest {
   Stream<DynamicContainer> everyFeatureSurvivesADisasterAtEveryStep() {
     List<Feature> all = features.all();
     return IntStream.range(0, all.size())
-        .mapToObj(
-            i -> {
-              Feature feature = all.get(i);
-              List<DynamicTest> disasters =
-                  List.of(
-                      test(feature, 1, Disaster.COLD_RESTART),
-                      test(feature, 3, Disaster.LEADER_CRASH),
-                      test(feature, 3, Disaster.COLD_RESTART),
-                      test(feature, 3, Disaster.SNAPSHOT_CATCH_UP));
-              return DynamicContainer.dynamicContainer(
-                  feature.toString(),
-                  IntStream.range(0, DISASTERS)
-                      .mapToObj(offset -> disasters.get((i + offset) % disasters.size())));
-            });
+        .mapToObj(i -> {
+          Feature feature = all.get(i);
+          List<DynamicTest> disasters =
+              List.of(
+                  test(feature, 1, Disaster.COLD_RESTART),
+                  test(feature, 3, Disaster.LEADER_CRASH),
+                  test(feature, 3, Disaster.COLD_RESTART),
+                  test(feature, 3, Disaster.SNAPSHOT_CATCH_UP));
+          return DynamicContainer.dynamicContainer(
+              feature.toString(),
+              IntStream.range(0, DISASTERS)
+                  .mapToObj(offset -> disasters.get((i + offset) % disasters.size())));
+        });
   }
 
   private DynamicTest test(Feature feature, int nodes, Disaster disaster) {

@@ -39,21 +39,20 @@ class EveryStepRequestsTest {
         }
         return call(waited ? "ship" : "refund");
       }
-      return Workflow.saga(
-          saga -> {
-            if (!variant.equals("no refund")) {
-              saga.compensateWith(() -> call("refund"));
-            }
-            call("charge");
-            if (variant.equals("needs address")) {
-              Workflow.await(() -> !address.equals("home"));
-            }
-            Workflow.sleep(Duration.ofDays(1));
-            if (address.isEmpty()) {
-              throw new IllegalStateException("no address");
-            }
-            return call(address);
-          });
+      return Workflow.saga(saga -> {
+        if (!variant.equals("no refund")) {
+          saga.compensateWith(() -> call("refund"));
+        }
+        call("charge");
+        if (variant.equals("needs address")) {
+          Workflow.await(() -> !address.equals("home"));
+        }
+        Workflow.sleep(Duration.ofDays(1));
+        if (address.isEmpty()) {
+          throw new IllegalStateException("no address");
+        }
+        return call(address);
+      });
     }
 
     @Signal
@@ -79,17 +78,14 @@ class EveryStepRequestsTest {
     EveryStep<?, ?> steps =
         cluster
             .everyStepOf(Order::run, "o", "")
-            .withCheck(
-                run ->
-                    assertThat(calls.contains("work")).isEqualTo(calls.contains("acknowledged")));
+            .withCheck(run ->
+                assertThat(calls.contains("work")).isEqualTo(calls.contains("acknowledged")));
 
-    assertThatThrownBy(
-            () ->
-                steps.survivesRequests(
-                    client -> {
-                      client.find(Order.class, "o").signal(Order::moveTo, "work");
-                      calls.add("acknowledged");
-                    }))
+    assertThatThrownBy(() ->
+            steps.survivesRequests(client -> {
+              client.find(Order.class, "o").signal(Order::moveTo, "work");
+              calls.add("acknowledged");
+            }))
         .hasMessageContainingAll("when the requests arrive at position", "journal of that run");
     assertThat(calls).contains("home", "acknowledged");
   }
@@ -107,12 +103,11 @@ class EveryStepRequestsTest {
 
   @Test
   void aRequestThatFailsTheRunFailsATestWithoutACheck() {
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .everyStepOf(Order::run, "o", "")
-                    .survivesRequests(
-                        client -> client.find(Order.class, "o").signal(Order::moveTo, "")))
+    assertThatThrownBy(() ->
+            cluster
+                .everyStepOf(Order::run, "o", "")
+                .survivesRequests(
+                    client -> client.find(Order.class, "o").signal(Order::moveTo, "")))
         .hasMessageContainingAll("no address", "withCheck");
   }
 
@@ -125,10 +120,9 @@ class EveryStepRequestsTest {
         .withRequestsAfter(
             Duration.ofHours(1),
             client -> client.find(Order.class, "o").signal(Order::moveTo, "work"))
-        .withCheck(
-            run ->
-                outcomes.add(
-                    run.summary().status() + " " + run.variables().get("address") + " " + calls))
+        .withCheck(run ->
+            outcomes.add(
+                run.summary().status() + " " + run.variables().get("address") + " " + calls))
         .survivesCancellation();
 
     assertThat(outcomes)
@@ -156,12 +150,11 @@ class EveryStepRequestsTest {
   private void cancelAtEveryStep(String order) {
     cluster
         .everyStepOf(Order::run, "order-42", order)
-        .withCheck(
-            run -> {
-              if (run.summary().status() == RunStatus.CANCELLED && calls.contains("charge")) {
-                assertThat(calls).contains("refund");
-              }
-            })
+        .withCheck(run -> {
+          if (run.summary().status() == RunStatus.CANCELLED && calls.contains("charge")) {
+            assertThat(calls).contains("refund");
+          }
+        })
         .survivesCancellation();
   }
 }

@@ -185,11 +185,10 @@ class FaultCoverageTest {
     try (VirtualCluster own = builder(3).seed(7).owners(Owners.EVERY_NODE).open()) {
       assertThat(own.owner("p1")).isNotEqualTo(own.leader());
       own.everyStepOf(Plan::run, "p1", 2)
-          .withCheck(
-              _ ->
-                  IntStream.range(1, charges.size())
-                      .filter(i -> charges.get(i).equals(charges.get(i - 1)))
-                      .forEach(repeated::add))
+          .withCheck(_ ->
+              IntStream.range(1, charges.size())
+                  .filter(i -> charges.get(i).equals(charges.get(i - 1)))
+                  .forEach(repeated::add))
           .survives(Disaster.LEADER_CRASH);
     }
     assertThat(repeated).containsOnly(1, 2);

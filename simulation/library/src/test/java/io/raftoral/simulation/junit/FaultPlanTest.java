@@ -165,14 +165,12 @@ class FaultPlanTest {
 
   private String reportOf(String faults, Consumer<VirtualCluster> workload) {
     return String.valueOf(
-        catchThrowable(
-                () ->
-                    under(faults)
-                        .run(
-                            cluster -> {
-                              workload.accept(cluster);
-                              throw new AssertionError("expected <b>one</b> charge");
-                            }))
+        catchThrowable(() ->
+                under(faults)
+                    .run(cluster -> {
+                      workload.accept(cluster);
+                      throw new AssertionError("expected <b>one</b> charge");
+                    }))
             .getMessage());
   }
 
@@ -208,25 +206,23 @@ class FaultPlanTest {
   @CsvSource({"refuse, true, false", "lose-request, false, false", "lose-response, false, true"})
   void aClientCallIsRefusedOrHasAnUnknownOutcome(String fault, boolean refused, boolean executed) {
     under(fault + " at client 1.1")
-        .run(
-            cluster -> {
-              assertThatThrownBy(() -> cluster.client().start(Monthly::run, "run", 1))
-                  .isInstanceOf(
-                      refused ? RefusedException.class : RequestOutcomeUnknownException.class);
-              assertThat(catchThrowable(() -> cluster.describe("run")) == null).isEqualTo(executed);
-            });
+        .run(cluster -> {
+          assertThatThrownBy(() -> cluster.client().start(Monthly::run, "run", 1))
+              .isInstanceOf(
+                  refused ? RefusedException.class : RequestOutcomeUnknownException.class);
+          assertThat(catchThrowable(() -> cluster.describe("run")) == null).isEqualTo(executed);
+        });
   }
 
   @Test
   void theClustersOwnHandlesAndEveryStepSeeNoInjectedErrors() {
     under("refuse at client 1.1; refuse at client 2.1; refuse at client 1.2")
-        .run(
-            cluster -> {
-              var run = cluster.start(Monthly::run, "run", 1);
-              run.cancel("enough");
-              assertThat(run.describe().summary().workflowId()).isEqualTo("run");
-              cluster.everyStepOf(Monthly::run, "run", 0).survives(Disaster.LEADER_CRASH);
-            });
+        .run(cluster -> {
+          var run = cluster.start(Monthly::run, "run", 1);
+          run.cancel("enough");
+          assertThat(run.describe().summary().workflowId()).isEqualTo("run");
+          cluster.everyStepOf(Monthly::run, "run", 0).survives(Disaster.LEADER_CRASH);
+        });
   }
 
   @Test
@@ -239,24 +235,22 @@ class FaultPlanTest {
   @Test
   void theThreeAttemptsOfAnUpdatesStepSuffice() {
     under(lostReplies(1))
-        .run(
-            cluster -> {
-              var run = cluster.start(Booking::run, "run", "step");
-              assertThat(run.update(Booking::change)).isEqualTo("booked");
-              assertThat(service.requests).hasSize(3);
-            });
+        .run(cluster -> {
+          var run = cluster.start(Booking::run, "run", "step");
+          assertThat(run.update(Booking::change)).isEqualTo("booked");
+          assertThat(service.requests).hasSize(3);
+        });
   }
 
   @Test
   void threeCallsOfAStepFailOnceAnUpdateHasBeenAnswered() {
     under("fail at call 1.2; fail at call 1.3; lose-reply at call 1.4")
-        .run(
-            cluster -> {
-              var run = cluster.start(Booking::run, "run", "step");
-              assertThat(run.update(Booking::change)).isEqualTo("booked");
-              assertThat(run.result()).isEqualTo("booked");
-              assertThat(service.requests).hasSize(3);
-            });
+        .run(cluster -> {
+          var run = cluster.start(Booking::run, "run", "step");
+          assertThat(run.update(Booking::change)).isEqualTo("booked");
+          assertThat(run.result()).isEqualTo("booked");
+          assertThat(service.requests).hasSize(3);
+        });
   }
 
   @ParameterizedTest
@@ -273,34 +267,31 @@ class FaultPlanTest {
   @Test
   void theResultWaitsForTheCallOfACrashedCaller() {
     under("delay 90000ms at call 1.1; crash 100ms at call 1.1")
-        .run(
-            cluster -> {
-              cluster.start(Monthly::run, "run", 0).result(Duration.ofDays(1));
-              assertThat(service.requests).containsExactly("ship", "ship");
-            });
+        .run(cluster -> {
+          cluster.start(Monthly::run, "run", 0).result(Duration.ofDays(1));
+          assertThat(service.requests).containsExactly("ship", "ship");
+        });
   }
 
   @Test
   void aFaultDoesNotLastUntilTheNextTimer() {
     under("crash-all 2000ms after commit 1.1; isolate 2000ms during request 1.1")
-        .run(
-            cluster -> {
-              Instant start = cluster.now();
-              cluster.start(Monthly::run, "run", 1).result();
-              assertThat(cluster.now()).isBefore(start.plus(Duration.ofDays(30).plusSeconds(20)));
-            });
+        .run(cluster -> {
+          Instant start = cluster.now();
+          cluster.start(Monthly::run, "run", 1).result();
+          assertThat(cluster.now()).isBefore(start.plus(Duration.ofDays(30).plusSeconds(20)));
+        });
   }
 
   @Test
   void aFollowerCatchesUpFromASnapshotAndLeads() {
     under("catch-up 1000ms during request 1.1")
-        .run(
-            cluster -> {
-              String first = cluster.leader();
-              cluster.start(Monthly::run, "run", 1).result();
-              assertThat(cluster.session().snapshotsInstalled()).isPositive();
-              assertThat(cluster.leader()).isNotEqualTo(first);
-            });
+        .run(cluster -> {
+          String first = cluster.leader();
+          cluster.start(Monthly::run, "run", 1).result();
+          assertThat(cluster.session().snapshotsInstalled()).isPositive();
+          assertThat(cluster.leader()).isNotEqualTo(first);
+        });
   }
 
   @Test
@@ -321,30 +312,28 @@ class FaultPlanTest {
   })
   void aLostDiskAndTheTestsOwnFaultLeaveAQuorum(String fault, boolean kills) {
     under(fault)
-        .run(
-            cluster -> {
-              var run = cluster.start(Booking::run, "run", "step");
-              if (kills) {
-                cluster.killLeader();
-              } else {
-                cluster.partition(cluster.leader());
-              }
-              assertThat(run.result()).isEqualTo("booked");
-            });
+        .run(cluster -> {
+          var run = cluster.start(Booking::run, "run", "step");
+          if (kills) {
+            cluster.killLeader();
+          } else {
+            cluster.partition(cluster.leader());
+          }
+          assertThat(run.result()).isEqualTo("booked");
+        });
   }
 
   @Test
   void aNodeThatTheTestKillsStaysDown() {
     under("crash 2000ms during request 1.1")
-        .run(
-            cluster -> {
-              String first = cluster.leader();
-              var run = cluster.start(Booking::run, "run", "step");
-              cluster.kill(first);
-              run.result();
-              assertThat(cluster.session().control().isUp(cluster.nodes().indexOf(first) + 1))
-                  .isFalse();
-            });
+        .run(cluster -> {
+          String first = cluster.leader();
+          var run = cluster.start(Booking::run, "run", "step");
+          cluster.kill(first);
+          run.result();
+          assertThat(cluster.session().control().isUp(cluster.nodes().indexOf(first) + 1))
+              .isFalse();
+        });
   }
 
   @Test

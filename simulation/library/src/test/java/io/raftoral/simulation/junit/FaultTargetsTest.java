@@ -104,15 +104,14 @@ class FaultTargetsTest {
   private SimulatedCluster.Builder under(FaultPlan plan) {
     return VirtualCluster.of(3)
         .register(Order.class, requests)
-        .worker(
-            worker ->
-                worker.handle(
-                    RENDER,
-                    (text, task) -> {
-                      SimulatedCall.taking(Duration.ofMillis(80))
-                          .run(() -> requests.add("render" + task.attempt()));
-                      return text;
-                    }))
+        .worker(worker ->
+            worker.handle(
+                RENDER,
+                (text, task) -> {
+                  SimulatedCall.taking(Duration.ofMillis(80))
+                      .run(() -> requests.add("render" + task.attempt()));
+                  return text;
+                }))
         .faults(plan);
   }
 
@@ -126,13 +125,11 @@ class FaultTargetsTest {
 
   private static String reportOf(SimulatedCluster.Builder builder, SimulatedCluster.Workload test) {
     return String.valueOf(
-        catchThrowable(
-                () ->
-                    builder.run(
-                        cluster -> {
-                          test.run(cluster);
-                          throw new AssertionError("wrong");
-                        }))
+        catchThrowable(() ->
+                builder.run(cluster -> {
+                  test.run(cluster);
+                  throw new AssertionError("wrong");
+                }))
             .getMessage());
   }
 
@@ -287,77 +284,72 @@ class FaultTargetsTest {
   @CsvSource({"outage, charge1", "outage-all, ''"})
   void anOutageFailsCallsUntilItEnds(String outage, String meanwhile) {
     under(outage + " 7200000ms at call check")
-        .run(
-            cluster -> {
-              Instant start = cluster.now();
-              cluster.start(Order::run, "first", "check");
-              cluster.advance(Duration.ofSeconds(1));
-              cluster.start(Order::run, "second", "charge");
-              cluster.advance(Duration.ofHours(1));
-              assertThat(String.join(" ", requests)).isEqualTo(meanwhile);
-              cluster.endFaults();
-              assertThat(Duration.between(start, cluster.now()).toMinutes()).isEqualTo(120);
-              cluster.advance(Duration.ofMinutes(20));
-              assertThat(requests).containsExactlyInAnyOrder("a", "b", "charge1");
-            });
+        .run(cluster -> {
+          Instant start = cluster.now();
+          cluster.start(Order::run, "first", "check");
+          cluster.advance(Duration.ofSeconds(1));
+          cluster.start(Order::run, "second", "charge");
+          cluster.advance(Duration.ofHours(1));
+          assertThat(String.join(" ", requests)).isEqualTo(meanwhile);
+          cluster.endFaults();
+          assertThat(Duration.between(start, cluster.now()).toMinutes()).isEqualTo(120);
+          cluster.advance(Duration.ofMinutes(20));
+          assertThat(requests).containsExactlyInAnyOrder("a", "b", "charge1");
+        });
   }
 
   @Test
   void noFaultBeginsAfterTheirEnd() {
     under("crash 100ms after step 1.1; fail at call 1.1")
-        .run(
-            cluster -> {
-              cluster.endFaults();
-              cluster.start(Order::run, "order", "charge").result();
-            });
+        .run(cluster -> {
+          cluster.endFaults();
+          cluster.start(Order::run, "order", "charge").result();
+        });
     assertThat(requests).containsExactly("charge1");
   }
 
   @Test
   void aDowntimeSpansATimerAndRequestsOutwaitIt() {
     under("downtime 7200000ms before due timer after log")
-        .run(
-            cluster -> {
-              Instant start = cluster.now();
-              var run = cluster.start(Order::run, "order", "log sleep charge sleep");
-              cluster.kill("n1");
-              cluster.advance(Duration.ofHours(25));
-              assertThat(requests).isEmpty();
-              assertThat(run.query(Order::getNote)).isEmpty();
-              assertThat(Duration.between(start, cluster.now()).toMinutes())
-                  .isBetween(26 * 60 - 1L, 26 * 60L);
-              run.result();
-              assertThat(requests).containsExactly("charge1");
-              assertThat(cluster.session().control().isUp(1)).isFalse();
-            });
+        .run(cluster -> {
+          Instant start = cluster.now();
+          var run = cluster.start(Order::run, "order", "log sleep charge sleep");
+          cluster.kill("n1");
+          cluster.advance(Duration.ofHours(25));
+          assertThat(requests).isEmpty();
+          assertThat(run.query(Order::getNote)).isEmpty();
+          assertThat(Duration.between(start, cluster.now()).toMinutes())
+              .isBetween(26 * 60 - 1L, 26 * 60L);
+          run.result();
+          assertThat(requests).containsExactly("charge1");
+          assertThat(cluster.session().control().isUp(1)).isFalse();
+        });
   }
 
   @Test
   void theTestActsAtTheChosenMomentOrAtTheLimit() {
     under("stop at call charge")
-        .run(
-            cluster -> {
-              cluster.start(Order::run, "order", "sleep charge sleep");
-              Instant start = cluster.now();
-              cluster.advanceUpTo(Duration.ofHours(1));
-              assertThat(Duration.between(start, cluster.now()).toMinutes()).isEqualTo(60);
-              cluster.advanceUpTo(Duration.ofDays(9));
-              assertThat(requests).isEmpty();
-              cluster.advance(Duration.ofMillis(100));
-              assertThat(requests).containsExactly("charge1");
-            });
+        .run(cluster -> {
+          cluster.start(Order::run, "order", "sleep charge sleep");
+          Instant start = cluster.now();
+          cluster.advanceUpTo(Duration.ofHours(1));
+          assertThat(Duration.between(start, cluster.now()).toMinutes()).isEqualTo(60);
+          cluster.advanceUpTo(Duration.ofDays(9));
+          assertThat(requests).isEmpty();
+          cluster.advance(Duration.ofMillis(100));
+          assertThat(requests).containsExactly("charge1");
+        });
   }
 
   @Test
   void theReliableClientSeesNoInjectedErrors() {
     under("refuse at client #1 every 1")
-        .run(
-            cluster -> {
-              cluster.reliableClient().start(Order::run, "order", "charge").awaitResult();
-              assertThat(cluster.reliableClient().describe("order")).isNotNull();
-              assertThatThrownBy(() -> cluster.client().describe("order"))
-                  .hasMessageContaining("the fault plan has refused");
-            });
+        .run(cluster -> {
+          cluster.reliableClient().start(Order::run, "order", "charge").awaitResult();
+          assertThat(cluster.reliableClient().describe("order")).isNotNull();
+          assertThatThrownBy(() -> cluster.client().describe("order"))
+              .hasMessageContaining("the fault plan has refused");
+        });
   }
 
   @Test
@@ -386,12 +378,11 @@ class FaultTargetsTest {
   @Test
   void aSummarySaysWhatWasNeverTested() throws Exception {
     FaultSummary summary = new FaultSummary();
-    summary.collect(
-        () -> {
-          run("crash 100ms after step charge", "log charge check");
-          run("fail at call charge", "log charge");
-          return true;
-        });
+    summary.collect(() -> {
+      run("crash 100ms after step charge", "log charge check");
+      run("fail at call charge", "log charge");
+      return true;
+    });
     assertThat(summary.toString().lines().map(line -> line.strip().replaceAll(" +", " ")))
         .containsExactly(
             "",

@@ -120,10 +120,9 @@ final class Features {
                 },
                 "sum 28",
                 "show")
-            .withFinalCheck(
-                cluster ->
-                    assertThat(cluster.client().handle(Feature.ID).query("sum", Integer.class))
-                        .isEqualTo(28)),
+            .withFinalCheck(cluster ->
+                assertThat(cluster.client().handle(Feature.ID).query("sum", Integer.class))
+                    .isEqualTo(28)),
         Feature.of(
             "lists and maps",
             (context, none) -> {
@@ -216,11 +215,8 @@ final class Features {
                         .withTimeout(Duration.ofHours(1))
                         .withDelivery(Delivery.AT_MOST_ONCE)
                         .withRetry(RetryPolicy.exponential(3, MINUTE))
-                        .withVerify(
-                            effect ->
-                                ledger.has(effect)
-                                    ? Verified.happened("paid")
-                                    : Verified.ruledOut())
+                        .withVerify(effect ->
+                            ledger.has(effect) ? Verified.happened("paid") : Verified.ruledOut())
                         .call(),
                 "paid",
                 "pay")
@@ -347,12 +343,11 @@ final class Features {
                 },
                 "abcOptional.empty",
                 "read")
-            .withRequests(
-                client -> {
-                  for (String word : List.of("a", "b", "c")) {
-                    client.signal(Feature.ID, "word", "request " + word, '"' + word + '"');
-                  }
-                }),
+            .withRequests(client -> {
+              for (String word : List.of("a", "b", "c")) {
+                client.signal(Feature.ID, "word", "request " + word, '"' + word + '"');
+              }
+            }),
         Feature.of(
                 "signal handlers",
                 (context, none) -> {
@@ -366,11 +361,10 @@ final class Features {
                 },
                 "ab",
                 "read")
-            .withRequests(
-                client -> {
-                  client.signal(Feature.ID, "word", "request a", "\"a\"");
-                  client.signal(Feature.ID, "word", "request b", "\"b\"");
-                }),
+            .withRequests(client -> {
+              client.signal(Feature.ID, "word", "request a", "\"a\"");
+              client.signal(Feature.ID, "word", "request b", "\"b\"");
+            }),
         Feature.of(
                 "updates",
                 (context, none) -> {
@@ -387,11 +381,10 @@ final class Features {
                 },
                 "true 5",
                 "show")
-            .withRequests(
-                client -> {
-                  assertThat(client.update(Feature.ID, "add", "request 1", "2")).isEqualTo("2");
-                  assertThat(client.update(Feature.ID, "add", "request 2", "3")).isEqualTo("5");
-                }));
+            .withRequests(client -> {
+              assertThat(client.update(Feature.ID, "add", "request 1", "2")).isEqualTo("2");
+              assertThat(client.update(Feature.ID, "add", "request 2", "3")).isEqualTo("5");
+            }));
   }
 
   private List<Feature> branches() {
@@ -481,15 +474,13 @@ final class Features {
                 "gone",
                 "tidy",
                 "child")
-            .withFinalCheck(
-                cluster -> {
-                  cluster.advance(HOUR);
-                  assertThat(
-                          Stream.of(ParentClosePolicy.values())
-                              .map(policy -> cluster.describe("w-" + policy).summary().status()))
-                      .containsExactly(
-                          RunStatus.TERMINATED, RunStatus.CANCELLED, RunStatus.COMPLETED);
-                }));
+            .withFinalCheck(cluster -> {
+              cluster.advance(HOUR);
+              assertThat(
+                      Stream.of(ParentClosePolicy.values())
+                          .map(policy -> cluster.describe("w-" + policy).summary().status()))
+                  .containsExactly(RunStatus.TERMINATED, RunStatus.CANCELLED, RunStatus.COMPLETED);
+            }));
   }
 
   private List<Feature> lifecycle() {
@@ -497,14 +488,13 @@ final class Features {
         Feature.of(
                 "saga",
                 (context, none) ->
-                    context.saga(
-                        saga -> {
-                          saga.compensateWith(() -> runEffect(context, "cancel hotel"));
-                          runEffect(context, "hotel");
-                          saga.compensateWith(() -> runEffect(context, "cancel flight"));
-                          runEffect(context, "flight");
-                          throw new IllegalStateException("no car");
-                        }),
+                    context.saga(saga -> {
+                      saga.compensateWith(() -> runEffect(context, "cancel hotel"));
+                      runEffect(context, "hotel");
+                      saga.compensateWith(() -> runEffect(context, "cancel flight"));
+                      runEffect(context, "flight");
+                      throw new IllegalStateException("no car");
+                    }),
                 "no car",
                 "hotel",
                 "flight",
@@ -514,12 +504,11 @@ final class Features {
         Feature.of(
                 "cancellation",
                 (context, none) ->
-                    context.saga(
-                        saga -> {
-                          saga.compensateWith(() -> runEffect(context, "undo"));
-                          context.sleep(HOUR);
-                          return runEffect(context, "never");
-                        }),
+                    context.saga(saga -> {
+                      saga.compensateWith(() -> runEffect(context, "undo"));
+                      context.sleep(HOUR);
+                      return runEffect(context, "never");
+                    }),
                 "no longer needed",
                 "undo")
             .withStatus(RunStatus.CANCELLED)
@@ -536,9 +525,8 @@ final class Features {
                 "{tenant=blue}",
                 "{tenant=blue}2")
             .with(StartOptions.DEFAULT.withHeader("tenant", "blue"))
-            .withFinalCheck(
-                cluster ->
-                    assertThat(cluster.describe("heir").headers()).containsEntry("tenant", "blue")),
+            .withFinalCheck(cluster ->
+                assertThat(cluster.describe("heir").headers()).containsEntry("tenant", "blue")),
         Feature.of(
             "continue as new",
             (context, round) -> {
@@ -559,15 +547,14 @@ final class Features {
                 "two hours",
                 "child",
                 "child")
-            .withRequests(
-                client ->
-                    client
-                        .schedules()
-                        .create(
-                            "hourly",
-                            ScheduleTiming.every(HOUR),
-                            child,
-                            "do",
-                            ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.ALLOW))));
+            .withRequests(client ->
+                client
+                    .schedules()
+                    .create(
+                        "hourly",
+                        ScheduleTiming.every(HOUR),
+                        child,
+                        "do",
+                        ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.ALLOW))));
   }
 }

@@ -53,12 +53,10 @@ class JobsTest {
   void jobIsRetriedUnderOneKeyWithACrashAtEveryStep() {
     cluster
         .everyStepOf(job, "m", "ann")
-        .withCheck(
-            _ -> {
-              assertThat(cluster.client().startJob(MAIL, "m", "ann").result())
-                  .isEqualTo("sent to ann");
-              assertThat(keys).hasSize(1);
-            })
+        .withCheck(_ -> {
+          assertThat(cluster.client().startJob(MAIL, "m", "ann").result()).isEqualTo("sent to ann");
+          assertThat(keys).hasSize(1);
+        })
         .survives(Disaster.LEADER_CRASH);
   }
 
@@ -92,21 +90,18 @@ class JobsTest {
   void queueDuplicateNamesTheRunThatHoldsTheKeyWithACrashAtEveryStep() {
     cluster
         .everyStepOf(job, "bystander", "ann")
-        .withRequests(
-            client -> {
-              client.queues().put("q", QueueLimits.NONE);
-              client.queues().pause("q");
-              RaftoralClient queueClient =
-                  client.with(
-                      StartOptions.DEFAULT.withQueue(
-                          QueueEntry.in("q").withDeduplicationKey("bob")));
-              long keyHolderRun =
-                  queueClient.startJob(MAIL, "first", "bob").describe().summary().run();
-              assertThatThrownBy(() -> queueClient.startJob(MAIL, "second", "bob"))
-                  .isInstanceOf(RefusedException.class)
-                  .hasMessageEndingWith(
-                      "deduplication key: workflow \"first\" (run " + keyHolderRun + ")");
-            })
+        .withRequests(client -> {
+          client.queues().put("q", QueueLimits.NONE);
+          client.queues().pause("q");
+          RaftoralClient queueClient =
+              client.with(
+                  StartOptions.DEFAULT.withQueue(QueueEntry.in("q").withDeduplicationKey("bob")));
+          long keyHolderRun = queueClient.startJob(MAIL, "first", "bob").describe().summary().run();
+          assertThatThrownBy(() -> queueClient.startJob(MAIL, "second", "bob"))
+              .isInstanceOf(RefusedException.class)
+              .hasMessageEndingWith(
+                  "deduplication key: workflow \"first\" (run " + keyHolderRun + ")");
+        })
         .survives(Disaster.COLD_RESTART);
   }
 }

@@ -56,13 +56,12 @@ class KeptWorkTest {
       if (what.endsWith("kept")) {
         return book(context, what) + sleep(context, 60_000);
       }
-      return context.saga(
-          saga -> {
-            saga.compensateWith(() -> release(context, what));
-            return context
-                .<String>all(List.of(() -> book(context, what), () -> sleep(context, 800)))
-                .getFirst();
-          });
+      return context.saga(saga -> {
+        saga.compensateWith(() -> release(context, what));
+        return context
+            .<String>all(List.of(() -> book(context, what), () -> sleep(context, 800)))
+            .getFirst();
+      });
     } catch (WorkflowCancelledException _) {
       return "cancelled";
     }
@@ -97,11 +96,10 @@ class KeptWorkTest {
   }
 
   private String bookInSaga(WorkflowContext context, String what) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> release(context, what));
-          return book(context, what);
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> release(context, what));
+      return book(context, what);
+    });
   }
 
   private String child(WorkflowContext context, String what) {
@@ -115,11 +113,9 @@ class KeptWorkTest {
   private VirtualCluster open(int nodes, WorkflowType<String, String> type) {
     return VirtualCluster.of(nodes)
         .register(type, leg)
-        .worker(
-            worker ->
-                worker.handle(
-                    BOOK,
-                    (what, task) -> perform("book", task.idempotencyKey(), () -> held.add(what))))
+        .worker(worker ->
+            worker.handle(
+                BOOK, (what, task) -> perform("book", task.idempotencyKey(), () -> held.add(what))))
         .open();
   }
 
@@ -152,12 +148,11 @@ class KeptWorkTest {
     List<String> warnings =
         run(
             (context, _) ->
-                context.saga(
-                    saga -> {
-                      child(context, "car");
-                      saga.compensateWith(() -> release(context, "car"));
-                      return book(context, "hotel");
-                    }),
+                context.saga(saga -> {
+                  child(context, "car");
+                  saga.compensateWith(() -> release(context, "car"));
+                  return book(context, "hotel");
+                }),
             KeptWorkTest::cancelDuringFirstStep);
 
     assertThat(held).containsExactly("car");
@@ -170,12 +165,11 @@ class KeptWorkTest {
         run(
             (context, _) -> {
               try {
-                context.saga(
-                    _ -> {
-                      context.startChild(leg, "car", "undoable car");
-                      context.sleep(ofMillis(500));
-                      throw new IllegalStateException("sold out");
-                    });
+                context.saga(_ -> {
+                  context.startChild(leg, "car", "undoable car");
+                  context.sleep(ofMillis(500));
+                  throw new IllegalStateException("sold out");
+                });
               } catch (IllegalStateException _) {
                 step(context, "apologize", () -> {});
               }
@@ -255,16 +249,15 @@ class KeptWorkTest {
     VirtualCluster.of(3)
         .register(type, leg)
         .faults(FaultPlan.fromSeed(seed).without("client"))
-        .run(
-            cluster -> {
-              String winner = cluster.start(type, "w", "").result();
-              cluster.advance(ofHours(1));
+        .run(cluster -> {
+          String winner = cluster.start(type, "w", "").result();
+          cluster.advance(ofHours(1));
 
-              assertThat(cluster.describe("w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-              if (!warnings(cluster).contains(RunWarning.OUTCOME_UNKNOWN)) {
-                assertThat(held).containsExactly(winner);
-              }
-            });
+          assertThat(cluster.describe("w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+          if (!warnings(cluster).contains(RunWarning.OUTCOME_UNKNOWN)) {
+            assertThat(held).containsExactly(winner);
+          }
+        });
   }
 
   @ParameterizedTest
@@ -382,11 +375,10 @@ class KeptWorkTest {
     try {
       return switch (protection) {
         case SAGA ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> release(context, "debit"));
-                  return steps.get();
-                });
+            context.saga(saga -> {
+              saga.compensateWith(() -> release(context, "debit"));
+              return steps.get();
+            });
         case SHIELD -> context.shielded(steps::get);
         case NONE, CATCH_AND_RETURN, SHIELDED_CLEANUP -> steps.get();
       };
@@ -574,11 +566,10 @@ class KeptWorkTest {
                           List.of(
                               () -> child(context, "undoable refund"), () -> sleep(context, 500)));
               if (inSaga) {
-                return context.saga(
-                    saga -> {
-                      saga.compensateWith(cleanup::run);
-                      return sleep(context, 60_000);
-                    });
+                return context.saga(saga -> {
+                  saga.compensateWith(cleanup::run);
+                  return sleep(context, 60_000);
+                });
               }
               try {
                 return sleep(context, 60_000);
@@ -638,13 +629,12 @@ class KeptWorkTest {
         },
         _ -> confirmed.compareAndSet(false, true));
     try {
-      return context.saga(
-          saga -> {
-            saga.compensateWith(() -> release(context, "seat"));
-            book(context, "seat");
-            expired.set(!context.await(confirmed::get, ofSeconds(1)));
-            return expired.get() ? failAfter(context, 0) : "confirmed";
-          });
+      return context.saga(saga -> {
+        saga.compensateWith(() -> release(context, "seat"));
+        book(context, "seat");
+        expired.set(!context.await(confirmed::get, ofSeconds(1)));
+        return expired.get() ? failAfter(context, 0) : "confirmed";
+      });
     } catch (IllegalStateException failed) {
       if (form.equals("throws")) {
         throw failed;
@@ -665,12 +655,11 @@ class KeptWorkTest {
             cluster -> {
               cluster.advance(ofMillis(2_500));
               var _ =
-                  catchThrowable(
-                      () ->
-                          cluster
-                              .client()
-                              .handle("w", String.class)
-                              .update("confirm", Boolean.class, ""));
+                  catchThrowable(() ->
+                      cluster
+                          .client()
+                          .handle("w", String.class)
+                          .update("confirm", Boolean.class, ""));
             });
 
     assertThat(held).isEmpty();

@@ -149,9 +149,8 @@ class LargeValuesTest {
       run.signal("end", "");
       assertThat(run.result()).isEqualTo(LARGE + "e" + LARGE + "s!");
       assertThat(store.objects.values())
-          .allMatch(
-              content ->
-                  new String(content, StandardCharsets.UTF_8).contains("secret") != encrypted);
+          .allMatch(content ->
+              new String(content, StandardCharsets.UTF_8).contains("secret") != encrypted);
     }
   }
 
@@ -255,16 +254,15 @@ class LargeValuesTest {
             (context, _) -> context.task(RENDER, HUGE).withTimeout(Duration.ofSeconds(2)).call());
     try (VirtualCluster cluster =
         cluster(type)
-            .worker(
-                worker ->
-                    worker.handle(
-                        RENDER,
-                        (input, _) -> {
-                          executedEffects.add("render");
-                          store.writesFail = failingTransfer.equals("upload");
-                          store.readsFail = failingTransfer.equals("download");
-                          return input + "!";
-                        }))
+            .worker(worker ->
+                worker.handle(
+                    RENDER,
+                    (input, _) -> {
+                      executedEffects.add("render");
+                      store.writesFail = failingTransfer.equals("upload");
+                      store.readsFail = failingTransfer.equals("download");
+                      return input + "!";
+                    }))
             .open()) {
       store.writesFail = failingTransfer.equals("input");
       SimulatedRun<String> run = cluster.start(type, "w", "");
@@ -343,15 +341,14 @@ class LargeValuesTest {
     try (VirtualCluster cluster =
         cluster(type)
             .owners(Owners.of(owners))
-            .worker(
-                worker ->
-                    worker.handle(
-                        RENDER,
-                        (input, _) -> {
-                          executedEffects.add("render");
-                          store.writesFail = true;
-                          return input + "!";
-                        }))
+            .worker(worker ->
+                worker.handle(
+                    RENDER,
+                    (input, _) -> {
+                      executedEffects.add("render");
+                      store.writesFail = true;
+                      return input + "!";
+                    }))
             .open()) {
       SimulatedRun<String> run = cluster.start(type, "w", LARGE);
       cluster.session().runFor(Duration.ofSeconds(3), () -> false);

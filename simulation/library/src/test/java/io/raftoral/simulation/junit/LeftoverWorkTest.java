@@ -100,11 +100,10 @@ class LeftoverWorkTest {
   }
 
   private String refundable(WorkflowContext context, Callable<String> body) throws Exception {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(step(context, "refund")::call);
-          return body.call();
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(step(context, "refund")::call);
+      return body.call();
+    });
   }
 
   private static String sleep(WorkflowContext context, long millis) {
@@ -136,13 +135,12 @@ class LeftoverWorkTest {
     return String.join(
         ", ",
         warnings(cluster).stream()
-            .map(
-                each ->
-                    each.kind().equals(RunWarning.OUTCOME_UNKNOWN)
-                        ? each.message()
-                                .replaceFirst("^(step \\S+( of child \\S+)?|child \\S+) .*", "$1")
-                            + (each.count() > 1 ? " x" + each.count() : "")
-                        : each.kind())
+            .map(each ->
+                each.kind().equals(RunWarning.OUTCOME_UNKNOWN)
+                    ? each.message()
+                            .replaceFirst("^(step \\S+( of child \\S+)?|child \\S+) .*", "$1")
+                        + (each.count() > 1 ? " x" + each.count() : "")
+                    : each.kind())
             .toList());
   }
 
@@ -255,12 +253,11 @@ class LeftoverWorkTest {
               cancelSoon(cluster);
               cluster.advance(ofMillis(300));
               var _ =
-                  catchThrowable(
-                      () ->
-                          cluster
-                              .client()
-                              .handle("w", String.class)
-                              .update("confirm", String.class, ""));
+                  catchThrowable(() ->
+                      cluster
+                          .client()
+                          .handle("w", String.class)
+                          .update("confirm", String.class, ""));
             });
 
     assertThat(warnings).isEqualTo(warned);
@@ -378,20 +375,19 @@ class LeftoverWorkTest {
             id.equals("q") ? step(context, "read").readOnly().call() : step(context, id).call();
     WorkflowCode<String, String> code =
         (context, _) ->
-            context.saga(
-                saga -> {
-                  for (int i = 0; i < program.length(); i++) {
-                    char each = program.charAt(i);
-                    switch (each) {
-                      case 'R' -> saga.compensateWith(() -> {});
-                      case 'r' -> step(context, "read").readOnly().call();
-                      case 'c', 'q' -> child(context, "" + each);
-                      case 'D', 'd' -> orElse(declined(context, each == 'D' ? "late" : "other"));
-                      default -> step(context, each == 'L' ? "late" : "other").call();
-                    }
-                  }
-                  return "";
-                });
+            context.saga(saga -> {
+              for (int i = 0; i < program.length(); i++) {
+                char each = program.charAt(i);
+                switch (each) {
+                  case 'R' -> saga.compensateWith(() -> {});
+                  case 'r' -> step(context, "read").readOnly().call();
+                  case 'c', 'q' -> child(context, "" + each);
+                  case 'D', 'd' -> orElse(declined(context, each == 'D' ? "late" : "other"));
+                  default -> step(context, each == 'L' ? "late" : "other").call();
+                }
+              }
+              return "";
+            });
     long earlierSteps = program.substring(0, program.indexOf('L')).replace("R", "").length();
 
     String warnings =
@@ -474,11 +470,10 @@ class LeftoverWorkTest {
             case "registered afterwards" ->
                 refundable(context, () -> step(context, "reserve").call() + charge.call());
             case "compensation fails" ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> Integer.parseInt("broken"));
-                      return charge.call();
-                    });
+                context.saga(saga -> {
+                  saga.compensateWith(() -> Integer.parseInt("broken"));
+                  return charge.call();
+                });
             default -> charge.call();
           };
         };
@@ -493,10 +488,9 @@ class LeftoverWorkTest {
         error.equals("file") ? new NoSuchFileException("a") : new IOException("reset");
 
     String warnings =
-        run(
-            (context, _) ->
-                orElse(failing(context, failure).withDelivery(Delivery.AT_MOST_ONCE))
-                    + context.receive("never", String.class));
+        run((context, _) ->
+            orElse(failing(context, failure).withDelivery(Delivery.AT_MOST_ONCE))
+                + context.receive("never", String.class));
 
     assertThat(warnings).isEqualTo("step charge");
   }
@@ -642,14 +636,13 @@ class LeftoverWorkTest {
     childCode = (context, _) -> transfer(context);
     WorkflowCode<String, String> code =
         (context, _) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> sleep(context, 3_000));
-                  if (!covered) {
-                    context.saga(_ -> "uses up the compensation");
-                  }
-                  return child(context, "c");
-                });
+            context.saga(saga -> {
+              saga.compensateWith(() -> sleep(context, 3_000));
+              if (!covered) {
+                context.saga(_ -> "uses up the compensation");
+              }
+              return child(context, "c");
+            });
     for (long killMs = 700; killMs <= 4_000; killMs += 550) {
       long delayMs = killMs;
       String warnings =
@@ -703,9 +696,8 @@ class LeftoverWorkTest {
     childCode = (context, _) -> step(context, "quote").readOnly().withFinishOnCancel().call();
 
     String warnings =
-        run(
-            (context, _) ->
-                context.race(List.of(() -> child(context, "c"), () -> sleep(context, 500))));
+        run((context, _) ->
+            context.race(List.of(() -> child(context, "c"), () -> sleep(context, 500))));
 
     assertThat(calls).containsExactly("quote");
     assertThat(warnings).isEmpty();

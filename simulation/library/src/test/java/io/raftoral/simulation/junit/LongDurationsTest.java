@@ -85,13 +85,12 @@ class LongDurationsTest {
           .withRequestsAfter(Duration.ofDays(100), client -> client.handle("s").signal("end", true))
           .withRequestsAfter(
               Duration.ofDays(45), client -> client.handle("s").signal("plan", "gold"))
-          .withCheck(
-              run -> {
-                runs.incrementAndGet();
-                assertThat(run.result()).isEqualTo("\"sgg\"");
-                assertThat(Duration.between(run.summary().startedAt(), cluster.now()))
-                    .isBetween(Duration.ofDays(100), Duration.ofDays(101));
-              })
+          .withCheck(run -> {
+            runs.incrementAndGet();
+            assertThat(run.result()).isEqualTo("\"sgg\"");
+            assertThat(Duration.between(run.summary().startedAt(), cluster.now()))
+                .isBetween(Duration.ofDays(100), Duration.ofDays(101));
+          })
           .survives(Disaster.LEADER_CRASH);
       assertThat(runs).hasValueGreaterThan(8);
     }
@@ -151,17 +150,15 @@ class LongDurationsTest {
                   Duration.ofDays(1),
                   Duration.ofMillis(Long.MAX_VALUE),
                   ChronoUnit.FOREVER.getDuration())
-              .map(
-                  delay ->
-                      () ->
-                          assertThatThrownBy(
-                                  () ->
-                                      cluster
-                                          .client()
-                                          .start(type, "w" + delay, delay)
-                                          .result(Duration.ofHours(2)))
-                              .isInstanceOf(WorkflowFailedException.class)
-                              .hasMessageContaining("closed")));
+              .map(delay ->
+                  () ->
+                      assertThatThrownBy(() ->
+                              cluster
+                                  .client()
+                                  .start(type, "w" + delay, delay)
+                                  .result(Duration.ofHours(2)))
+                          .isInstanceOf(WorkflowFailedException.class)
+                          .hasMessageContaining("closed")));
       assertThat(attempts).hasValue(3);
     }
   }

@@ -110,14 +110,13 @@ class LostChildrenTest {
   @ValueSource(strings = {"sleeps 3600", "continues 3", "queued"})
   void aTimeoutIsPromptAndSilent(String input) {
     Observed observed =
-        run(
-            (context, _) ->
-                raceTimer(
-                    context,
-                    () ->
-                        input.equals("queued")
-                            ? context.startChild(leg, "c", "sleeps 1", QueueEntry.in("q")).result()
-                            : child(context, input)));
+        run((context, _) ->
+            raceTimer(
+                context,
+                () ->
+                    input.equals("queued")
+                        ? context.startChild(leg, "c", "sleeps 1", QueueEntry.in("q")).result()
+                        : child(context, input)));
 
     assertThat(observed.seconds()).isLessThan(20);
     assertThat(observed.warnings()).isEmpty();
@@ -190,9 +189,8 @@ class LostChildrenTest {
   @Test
   void aLoserWithASagaWaitsThirtyMinutesInTotal() {
     Observed observed =
-        run(
-            (context, _) ->
-                raceTimer(context, () -> context.saga(_ -> child(context, "shielded 9000"))));
+        run((context, _) ->
+            raceTimer(context, () -> context.saga(_ -> child(context, "shielded 9000"))));
 
     assertThat(observed.seconds()).isLessThan(32 * 60);
   }
@@ -200,14 +198,12 @@ class LostChildrenTest {
   @Test
   void anInnerSagaDoesNotHideALosingChild() {
     Observed observed =
-        run(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context, "refund", ofSeconds(1)));
-                      raceTimer(context, () -> context.saga(_ -> child(context, "books 20")));
-                      return step(context, "charge", ofSeconds(1));
-                    }));
+        run((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> step(context, "refund", ofSeconds(1)));
+              raceTimer(context, () -> context.saga(_ -> child(context, "books 20")));
+              return step(context, "charge", ofSeconds(1));
+            }));
 
     assertThat(observed.warnings()).isNotEmpty();
   }
@@ -229,13 +225,12 @@ class LostChildrenTest {
                     }
                   });
               try {
-                return context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context, "release", ofSeconds(2)));
-                      step(context, "book", ofSeconds(1));
-                      expired.set(true);
-                      throw new IllegalStateException("expired");
-                    });
+                return context.saga(saga -> {
+                  saga.compensateWith(() -> step(context, "release", ofSeconds(2)));
+                  step(context, "book", ofSeconds(1));
+                  expired.set(true);
+                  throw new IllegalStateException("expired");
+                });
               } catch (IllegalStateException _) {
                 return form.equals("fallback")
                     ? child(context, "sleeps 600") + step(context, "use " + confirmed, ofSeconds(1))
@@ -271,12 +266,11 @@ class LostChildrenTest {
     Observed observed =
         run(
             (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context, "refund", ofSeconds(1)));
-                      step(context, "charge", ofSeconds(1));
-                      return raceTimer(context, () -> child(context, "shielded 600"));
-                    }),
+                context.saga(saga -> {
+                  saga.compensateWith(() -> step(context, "refund", ofSeconds(1)));
+                  step(context, "charge", ofSeconds(1));
+                  return raceTimer(context, () -> child(context, "shielded 600"));
+                }),
             cluster -> {
               cluster.advance(ofSeconds(60));
               cluster.client().cancel("w", "stop");

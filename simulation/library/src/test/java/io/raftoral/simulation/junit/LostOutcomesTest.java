@@ -43,11 +43,10 @@ class LostOutcomesTest {
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
                   // This service has no requests in flight, so a missing post will never arrive.
-                  .withVerify(
-                      effect ->
-                          posts.contains(effect.idempotencyKey())
-                              ? Verified.happened("posted " + text)
-                              : Verified.ruledOut())
+                  .withVerify(effect ->
+                      posts.contains(effect.idempotencyKey())
+                          ? Verified.happened("posted " + text)
+                          : Verified.ruledOut())
                   .call());
 
   private final WorkflowType<Integer, Integer> resumableCopy =
@@ -88,11 +87,10 @@ class LostOutcomesTest {
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
           .register(verifiedPost, resumableCopy, parentWithBranches)
-          .reset(
-              () -> {
-                posts.clear();
-                copiedParts.clear();
-              })
+          .reset(() -> {
+            posts.clear();
+            copiedParts.clear();
+          })
           .build();
 
   @Test

@@ -40,25 +40,22 @@ class MarkerRolloutTest {
   private final List<String> effects = new ArrayList<>();
 
   private final WorkflowType<String, String> withoutMarker =
-      order(
-          (context, id) -> {
-            call(context, "charge");
-            return ship(context, 0);
-          });
+      order((context, id) -> {
+        call(context, "charge");
+        return ship(context, 0);
+      });
 
   private final WorkflowType<String, String> withMarkerV1 =
-      order(
-          (context, id) -> {
-            call(context, "charge");
-            return ship(context, context.changed("fee") ? 1 : 0);
-          });
+      order((context, id) -> {
+        call(context, "charge");
+        return ship(context, context.changed("fee") ? 1 : 0);
+      });
 
   private final WorkflowType<String, String> withMarkerV2 =
-      order(
-          (context, id) -> {
-            call(context, "charge");
-            return ship(context, context.version("fee", 2));
-          });
+      order((context, id) -> {
+        call(context, "charge");
+        return ship(context, context.version("fee", 2));
+      });
 
   static List<Owners> owners() {
     return List.of(Owners.LEADER, Owners.EVERY_NODE);
@@ -376,18 +373,16 @@ class MarkerRolloutTest {
   }
 
   private String refundIfCancelled(WorkflowContext context, BooleanSupplier apologize) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(
-              () -> {
-                if (apologize.getAsBoolean()) {
-                  call(context, "apologize");
-                }
-                context.receive("returned", String.class);
-                call(context, "refund");
-              });
-          return ship(context, 0);
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> {
+        if (apologize.getAsBoolean()) {
+          call(context, "apologize");
+        }
+        context.receive("returned", String.class);
+        call(context, "refund");
+      });
+      return ship(context, 0);
+    });
   }
 
   @ParameterizedTest
@@ -444,21 +439,19 @@ class MarkerRolloutTest {
   @MethodSource("owners")
   void aLoopThatKeepsTheOldPathAfterTheRolloutHasAWarning(Owners owners) {
     WorkflowType<String, String> before =
-        order(
-            (context, id) -> {
-              while (context.receive("next", Boolean.class)) {
-                call(context, "charge");
-              }
-              return id;
-            });
+        order((context, id) -> {
+          while (context.receive("next", Boolean.class)) {
+            call(context, "charge");
+          }
+          return id;
+        });
     WorkflowType<String, String> after =
-        order(
-            (context, id) -> {
-              while (context.receive("next", Boolean.class)) {
-                call(context, context.changed("fraud") ? "check" : "charge");
-              }
-              return id;
-            });
+        order((context, id) -> {
+          while (context.receive("next", Boolean.class)) {
+            call(context, context.changed("fraud") ? "check" : "charge");
+          }
+          return id;
+        });
     try (SimulatedCluster cluster = open(owners, before)) {
       SimulatedRun<String> old = cluster.start(before, "old", "");
       old.signal("next", true);
@@ -481,12 +474,11 @@ class MarkerRolloutTest {
       assertThat(cluster.client().warnings("fresh", fresh.describe().summary().run())).isEmpty();
       assertThat(cluster.client().warnings("old", old.describe().summary().run()))
           .singleElement()
-          .satisfies(
-              warning -> {
-                assertThat(warning.kind()).isEqualTo(RunWarning.CODE);
-                assertThat(warning.count()).isOne();
-                assertThat(warning.message()).contains("fraud", "continueAsNew");
-              });
+          .satisfies(warning -> {
+            assertThat(warning.kind()).isEqualTo(RunWarning.CODE);
+            assertThat(warning.count()).isOne();
+            assertThat(warning.message()).contains("fraud", "continueAsNew");
+          });
     }
   }
 }

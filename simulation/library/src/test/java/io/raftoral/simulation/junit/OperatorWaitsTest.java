@@ -50,11 +50,10 @@ class OperatorWaitsTest {
       return switch (shape) {
         case "child" -> Workflow.startChild(Order::run, "child", "step").result();
         case "compensation" ->
-            Workflow.saga(
-                saga -> {
-                  saga.compensateWith(this::reserve);
-                  throw new IllegalStateException("undo");
-                });
+            Workflow.saga(saga -> {
+              saga.compensateWith(this::reserve);
+              throw new IllegalStateException("undo");
+            });
         case "all" -> Workflow.all(List.<Callable<String>>of(this::reserve, this::week)).getFirst();
         case "race" -> Workflow.race(List.<Callable<String>>of(this::reserve, this::week));
         case "operator" -> week() + operate();

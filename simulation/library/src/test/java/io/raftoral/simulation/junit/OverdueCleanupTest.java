@@ -19,11 +19,10 @@ class OverdueCleanupTest {
   @DistributedWorkflow
   public static class Order {
     public String run() {
-      return Workflow.saga(
-          saga -> {
-            saga.compensateWith(() -> refund());
-            return Workflow.receive("never", String.class);
-          });
+      return Workflow.saga(saga -> {
+        saga.compensateWith(() -> refund());
+        return Workflow.receive("never", String.class);
+      });
     }
 
     @SideEffect(timeout = "1h", limit = "bank")

@@ -51,10 +51,9 @@ class PerRunDependenciesTest {
 
   @Test
   void aConstructorWithMismatchedParametersIsReported() {
-    assertThatThrownBy(
-            () ->
-                SimulatedCluster.of(1)
-                    .register(Greeting.class, new PerRun<>(Integer.class, () -> 1), "ada"))
+    assertThatThrownBy(() ->
+            SimulatedCluster.of(1)
+                .register(Greeting.class, new PerRun<>(Integer.class, () -> 1), "ada"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("no constructor for (Integer, String)");
   }

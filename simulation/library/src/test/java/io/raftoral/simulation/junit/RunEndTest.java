@@ -85,18 +85,17 @@ class RunEndTest {
 
   /** Starts with a balance of 0 and continues as new. The next run returns its final balance. */
   private WorkflowType<Integer, Integer> account(WorkflowCode<AtomicInteger, ?> first) {
-    return type(
-        (context, initial) -> {
-          AtomicInteger balance = new AtomicInteger(initial);
-          context.onSignal("deposit", Integer.class, (Integer amount) -> balance.addAndGet(amount));
-          context.onUpdate("add", Integer.class, Integer.class, _ -> {}, balance::addAndGet);
-          if (initial == 0) {
-            balance.set(100);
-            first.run(context, balance);
-          }
-          sleep(context, 1);
-          return balance.get();
-        });
+    return type((context, initial) -> {
+      AtomicInteger balance = new AtomicInteger(initial);
+      context.onSignal("deposit", Integer.class, (Integer amount) -> balance.addAndGet(amount));
+      context.onUpdate("add", Integer.class, Integer.class, _ -> {}, balance::addAndGet);
+      if (initial == 0) {
+        balance.set(100);
+        first.run(context, balance);
+      }
+      sleep(context, 1);
+      return balance.get();
+    });
   }
 
   private WorkflowType<Integer, Integer> account(
@@ -141,14 +140,13 @@ class RunEndTest {
   @Test
   void anUpdateDuringThatCleanupIsAnsweredByTheNextRun() {
     var type =
-        account(
-            (context, balance) -> {
-              try {
-                return context.<Integer>continueAsNew(balance.get());
-              } finally {
-                context.shielded(() -> step(context, "release", 3_000));
-              }
-            });
+        account((context, balance) -> {
+          try {
+            return context.<Integer>continueAsNew(balance.get());
+          } finally {
+            context.shielded(() -> step(context, "release", 3_000));
+          }
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       cluster.advance(ofSeconds(1));
@@ -198,20 +196,19 @@ class RunEndTest {
   @ValueSource(booleans = {false, true})
   void cleanupThatAwaitsAMessageGetsItWithAWarning(boolean inBranch) {
     var type =
-        account(
-            (context, balance) -> {
-              Callable<Integer> confirm =
-                  () -> {
-                    sleep(context, 5);
-                    context.await(() -> balance.get() > 100);
-                    return 0;
-                  };
-              try {
-                return context.<Integer>continueAsNew(balance.get());
-              } finally {
-                context.shielded(() -> inBranch ? context.any(List.of(confirm)) : confirm.call());
-              }
-            });
+        account((context, balance) -> {
+          Callable<Integer> confirm =
+              () -> {
+                sleep(context, 5);
+                context.await(() -> balance.get() > 100);
+                return 0;
+              };
+          try {
+            return context.<Integer>continueAsNew(balance.get());
+          } finally {
+            context.shielded(() -> inBranch ? context.any(List.of(confirm)) : confirm.call());
+          }
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       run.signal("deposit", 7);
@@ -224,20 +221,19 @@ class RunEndTest {
   @Test
   void aMessageIsHandledIfTheCodeReturnsAfterFailedCleanupThatSlept() {
     var type =
-        type(
-            (context, _) -> {
-              AtomicInteger balance = new AtomicInteger();
-              context.onSignal("deposit", Integer.class, (Integer each) -> balance.addAndGet(each));
-              try {
-                try {
-                  return context.<Integer>continueAsNew(0);
-                } finally {
-                  context.shielded(() -> 1 / sleep(context, 5));
-                }
-              } catch (ArithmeticException _) {
-                return balance.get();
-              }
-            });
+        type((context, _) -> {
+          AtomicInteger balance = new AtomicInteger();
+          context.onSignal("deposit", Integer.class, (Integer each) -> balance.addAndGet(each));
+          try {
+            try {
+              return context.<Integer>continueAsNew(0);
+            } finally {
+              context.shielded(() -> 1 / sleep(context, 5));
+            }
+          } catch (ArithmeticException _) {
+            return balance.get();
+          }
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       run.signal("deposit", 7);
@@ -250,18 +246,17 @@ class RunEndTest {
   @Test
   void handlersRunAgainIfFailedCleanupReplacesTheContinuation() {
     var type =
-        account(
-            (context, balance) -> {
-              try {
-                try {
-                  return context.<Integer>continueAsNew(balance.get());
-                } finally {
-                  context.shielded(() -> 1 / step(context, "release", 5_000));
-                }
-              } catch (ArithmeticException _) {
-                return 0;
-              }
-            });
+        account((context, balance) -> {
+          try {
+            try {
+              return context.<Integer>continueAsNew(balance.get());
+            } finally {
+              context.shielded(() -> 1 / step(context, "release", 5_000));
+            }
+          } catch (ArithmeticException _) {
+            return 0;
+          }
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       run.signal("deposit", 7);
@@ -280,13 +275,12 @@ class RunEndTest {
             edition,
             (context, balance) -> {
               context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
-              return context.saga(
-                  saga -> {
-                    step(context, "charge", 3_000);
-                    saga.compensateWith(() -> step(context, "refund", 10));
-                    sleep(context, 60);
-                    return step(context, "ship", 10);
-                  });
+              return context.saga(saga -> {
+                step(context, "charge", 3_000);
+                saga.compensateWith(() -> step(context, "refund", 10));
+                sleep(context, 60);
+                return step(context, "ship", 10);
+              });
             });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
@@ -304,28 +298,26 @@ class RunEndTest {
   @ValueSource(booleans = {false, true})
   void aSagaThatEndsDuringTheCleanupOfAContinuingHandlerCompensates(boolean inBranch) {
     var type =
-        account(
-            (context, _) -> {
-              context.onSignal(
-                  "roll",
-                  Integer.class,
-                  (Integer _) -> {
-                    try {
-                      context.continueAsNew(1);
-                    } finally {
-                      context.shielded(() -> sleep(context, 10));
-                    }
+        account((context, _) -> {
+          context.onSignal(
+              "roll",
+              Integer.class,
+              (Integer _) -> {
+                try {
+                  context.continueAsNew(1);
+                } finally {
+                  context.shielded(() -> sleep(context, 10));
+                }
+              });
+          Callable<Integer> order =
+              () ->
+                  context.saga(saga -> {
+                    saga.compensateWith(() -> step(context, "refund", 10));
+                    step(context, "charge", 10);
+                    return sleep(context, 5);
                   });
-              Callable<Integer> order =
-                  () ->
-                      context.saga(
-                          saga -> {
-                            saga.compensateWith(() -> step(context, "refund", 10));
-                            step(context, "charge", 10);
-                            return sleep(context, 5);
-                          });
-              return inBranch ? context.any(List.of(order)) : order.call();
-            });
+          return inBranch ? context.any(List.of(order)) : order.call();
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       cluster.advance(ofSeconds(1));
@@ -351,29 +343,27 @@ class RunEndTest {
   void aStepThatAHandlersContinuationOvertakesIsCompensatedOrReported(
       String form, String steps, String warning) {
     var type =
-        account(
-            (context, _) -> {
-              context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
-              Callable<Integer> charge = () -> step(context, "charge", 3_000);
-              Callable<Integer> order =
-                  () ->
-                      context.saga(
-                          saga -> {
-                            switch (form) {
-                              case "all" -> context.all(List.of(charge, charge));
-                              case "bounded all" -> context.all(List.of(charge, charge), 1);
-                              case "any" -> context.any(List.of(charge));
-                              default -> charge.call();
-                            }
-                            saga.compensateWith(() -> step(context, "refund", 10));
-                            return 0;
-                          });
-              return switch (form) {
-                case "shielded saga" -> context.shielded(order::call);
-                case "no saga" -> charge.call();
-                default -> order.call();
-              };
-            });
+        account((context, _) -> {
+          context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
+          Callable<Integer> charge = () -> step(context, "charge", 3_000);
+          Callable<Integer> order =
+              () ->
+                  context.saga(saga -> {
+                    switch (form) {
+                      case "all" -> context.all(List.of(charge, charge));
+                      case "bounded all" -> context.all(List.of(charge, charge), 1);
+                      case "any" -> context.any(List.of(charge));
+                      default -> charge.call();
+                    }
+                    saga.compensateWith(() -> step(context, "refund", 10));
+                    return 0;
+                  });
+          return switch (form) {
+            case "shielded saga" -> context.shielded(order::call);
+            case "no saga" -> charge.call();
+            default -> order.call();
+          };
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       cluster.advance(ofSeconds(1));
@@ -388,11 +378,10 @@ class RunEndTest {
   @Test
   void aFailureThatReplacesAHandlersContinuationIsReported() {
     var type =
-        account(
-            (context, _) -> {
-              context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
-              throw new IllegalStateException("unexpected " + step(context, "check", 3_000));
-            });
+        account((context, _) -> {
+          context.onSignal("roll", Integer.class, (Integer _) -> context.continueAsNew(1));
+          throw new IllegalStateException("unexpected " + step(context, "check", 3_000));
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       cluster.advance(ofSeconds(1));
@@ -407,14 +396,12 @@ class RunEndTest {
   @Test
   void aSagaWhoseOwnCodeContinuesKeepsItsSteps() {
     var type =
-        account(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context, "refund", 10));
-                      step(context, "charge", 10);
-                      return context.<Integer>continueAsNew(1);
-                    }));
+        account((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> step(context, "refund", 10));
+              step(context, "charge", 10);
+              return context.<Integer>continueAsNew(1);
+            }));
     try (VirtualCluster cluster = open(type)) {
       assertThat(cluster.start(type, "w", 0).result()).isEqualTo(1);
       assertThat(calls).containsExactly("charge");
@@ -429,12 +416,11 @@ class RunEndTest {
         account(
             edition,
             (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context, "refund", 10));
-                      saga.compensateWith(() -> context.continueAsNew(1));
-                      throw new IllegalStateException("sold out");
-                    }));
+                context.saga(saga -> {
+                  saga.compensateWith(() -> step(context, "refund", 10));
+                  saga.compensateWith(() -> context.continueAsNew(1));
+                  throw new IllegalStateException("sold out");
+                }));
     try (VirtualCluster cluster = open(type)) {
       assertThat(cluster.start(type, "w", 0).result()).isEqualTo(1);
       assertThat(calls).isEqualTo(edition == 3 ? List.of("refund") : List.of());
@@ -446,17 +432,16 @@ class RunEndTest {
   private int book(WorkflowContext context, String name, long ms, boolean cleansUpInSaga) {
     Runnable cleanup = () -> context.shielded(() -> sleepMs(context, 500));
     try {
-      return context.saga(
-          saga -> {
-            saga.compensateWith(() -> step(context, "cancel " + name, 10));
-            try {
-              return step(context, "book " + name, ms);
-            } finally {
-              if (cleansUpInSaga) {
-                cleanup.run();
-              }
-            }
-          });
+      return context.saga(saga -> {
+        saga.compensateWith(() -> step(context, "cancel " + name, 10));
+        try {
+          return step(context, "book " + name, ms);
+        } finally {
+          if (cleansUpInSaga) {
+            cleanup.run();
+          }
+        }
+      });
     } finally {
       if (!cleansUpInSaga) {
         cleanup.run();
@@ -492,12 +477,11 @@ class RunEndTest {
   }
 
   private int order(WorkflowContext context, int input) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> step(context, "refund", 10));
-          step(context, "charge", 10);
-          return sleep(context, 3_600) + input;
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> step(context, "refund", 10));
+      step(context, "charge", 10);
+      return sleep(context, 3_600) + input;
+    });
   }
 
   /** A class, because the markers of a lambda may be attributed to the others in its file. */
@@ -545,27 +529,25 @@ class RunEndTest {
   void refusedConnectionsDoNotRuleOutTheAttemptOfAnEarlierOwner(boolean ownerDies) {
     AtomicBoolean refuses = new AtomicBoolean(!ownerDies);
     var type =
-        type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context, "refund", 10));
-                      return context
-                          .sideEffect(
-                              "charge",
-                              Integer.class,
-                              _ -> {
-                                if (refuses.getAndSet(true)) {
-                                  throw new ConnectException("refused");
-                                }
-                                return SimulatedCall.taking(ofSeconds(30)).call(() -> 0);
-                              })
-                          .withTimeout(Duration.ofHours(1))
-                          .withRetry(
-                              RetryPolicy.exponential(2, ofSeconds(5))
-                                  .notExecutedOn(List.of(ConnectException.class)))
-                          .call();
-                    }));
+        type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> step(context, "refund", 10));
+              return context
+                  .sideEffect(
+                      "charge",
+                      Integer.class,
+                      _ -> {
+                        if (refuses.getAndSet(true)) {
+                          throw new ConnectException("refused");
+                        }
+                        return SimulatedCall.taking(ofSeconds(30)).call(() -> 0);
+                      })
+                  .withTimeout(Duration.ofHours(1))
+                  .withRetry(
+                      RetryPolicy.exponential(2, ofSeconds(5))
+                          .notExecutedOn(List.of(ConnectException.class)))
+                  .call();
+            }));
     try (VirtualCluster cluster = open(type)) {
       cluster.start(type, "w", 0);
       cluster.advance(ofSeconds(1));
@@ -594,19 +576,17 @@ class RunEndTest {
                   "order",
                   Integer.class,
                   (Integer _) ->
-                      context.saga(
-                          saga -> {
-                            saga.compensateWith(
-                                () -> {
-                                  if (timed) {
-                                    context.await(confirmed::get, Duration.ofDays(1));
-                                  } else {
-                                    context.await(confirmed::get);
-                                  }
-                                  step(context, "refund", 10);
-                                });
-                            return sleep(context, 60);
-                          }));
+                      context.saga(saga -> {
+                        saga.compensateWith(() -> {
+                          if (timed) {
+                            context.await(confirmed::get, Duration.ofDays(1));
+                          } else {
+                            context.await(confirmed::get);
+                          }
+                          step(context, "refund", 10);
+                        });
+                        return sleep(context, 60);
+                      }));
               return sleep(context, 60);
             });
     try (VirtualCluster cluster = open(type)) {
@@ -627,16 +607,13 @@ class RunEndTest {
   @Test
   void codeContinuesAfterAnAllThatWasRefusedForItsSize() {
     var type =
-        type(
-            (context, _) -> {
-              try {
-                return context
-                    .all(Collections.<Callable<Integer>>nCopies(200_000, () -> 0), 2)
-                    .size();
-              } catch (LimitExceededException _) {
-                return step(context, "split", 10) + sleep(context, 5);
-              }
-            });
+        type((context, _) -> {
+          try {
+            return context.all(Collections.<Callable<Integer>>nCopies(200_000, () -> 0), 2).size();
+          } catch (LimitExceededException _) {
+            return step(context, "split", 10) + sleep(context, 5);
+          }
+        });
     try (VirtualCluster cluster = open(type)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       cluster.advance(ofSeconds(1));
@@ -651,14 +628,15 @@ class RunEndTest {
   @ValueSource(booleans = {false, true})
   void aQueryIsAnsweredWhileACancelledStepFinishes(boolean hasHandler) {
     var type =
-        type((context, _) -> {
-              ReplicatedVar<Integer> stage = context.replicated("stage", Integer.class, 0);
-              if (hasHandler) {
-                context.onSignal("ping", Integer.class, (Integer _) -> {});
-              }
-              stage.set(1);
-              return step(context, "charge", 90_000);
-            })
+        type(
+                (context, _) -> {
+                  ReplicatedVar<Integer> stage = context.replicated("stage", Integer.class, 0);
+                  if (hasHandler) {
+                    context.onSignal("ping", Integer.class, (Integer _) -> {});
+                  }
+                  stage.set(1);
+                  return step(context, "charge", 90_000);
+                })
             .withQuery(
                 "stage", Integer.class, (state, _) -> state.variable("stage", Integer.class, 0));
     try (VirtualCluster cluster = open(type)) {
@@ -676,17 +654,16 @@ class RunEndTest {
   void anEventPrecedesLaterSignals(String event) {
     var child = WorkflowType.of("child", 1, Integer.class, Integer.class, (c, _) -> sleep(c, 10));
     var type =
-        type(
-            (context, _) -> {
-              context.onSignal("work", Integer.class, (Integer _) -> step(context, "work", 1_200));
-              switch (event) {
-                case "timer" -> sleep(context, 10);
-                case "branch" -> context.any(List.<Callable<Integer>>of(() -> sleep(context, 10)));
-                default -> context.startChild(child, "c", 0).result();
-              }
-              step(context, "due", 1);
-              return sleep(context, 600);
-            });
+        type((context, _) -> {
+          context.onSignal("work", Integer.class, (Integer _) -> step(context, "work", 1_200));
+          switch (event) {
+            case "timer" -> sleep(context, 10);
+            case "branch" -> context.any(List.<Callable<Integer>>of(() -> sleep(context, 10)));
+            default -> context.startChild(child, "c", 0).result();
+          }
+          step(context, "due", 1);
+          return sleep(context, 600);
+        });
     try (VirtualCluster cluster = open(type, child)) {
       SimulatedRun<Integer> run = cluster.start(type, "w", 0);
       Instant start = cluster.now();
@@ -713,11 +690,10 @@ class RunEndTest {
                   IntStream.range(0, 6)
                       .<Callable<Integer>>mapToObj(_ -> () -> step(context, "item", 2_000))
                       .toList();
-              return context.shielded(
-                  () ->
-                      context.race(
-                          List.<Callable<Integer>>of(
-                              () -> context.all(items, 2).size(), () -> sleep(context, 1))));
+              return context.shielded(() ->
+                  context.race(
+                      List.<Callable<Integer>>of(
+                          () -> context.all(items, 2).size(), () -> sleep(context, 1))));
             });
     try (VirtualCluster cluster = open(type)) {
       assertThat(cluster.start(type, "w", 0).result()).isZero();
@@ -773,11 +749,10 @@ class RunEndTest {
                 Integer.class,
                 Integer.class,
                 (context, _) ->
-                    context.<Integer, RuntimeException>saga(
-                        saga -> {
-                          saga.compensateWith(() -> sleep(context, 600));
-                          return sleep(context, 60);
-                        }))
+                    context.<Integer, RuntimeException>saga(saga -> {
+                      saga.compensateWith(() -> sleep(context, 600));
+                      return sleep(context, 60);
+                    }))
             .withOldRules(OldRules.ofEdition(edition));
     var type =
         type(
@@ -787,10 +762,9 @@ class RunEndTest {
               try {
                 return sleep(context, 60);
               } finally {
-                context.shielded(
-                    () ->
-                        context.race(
-                            List.<Callable<Integer>>of(started::result, () -> sleep(context, 5))));
+                context.shielded(() ->
+                    context.race(
+                        List.<Callable<Integer>>of(started::result, () -> sleep(context, 5))));
               }
             });
     try (VirtualCluster cluster = open(type, child)) {

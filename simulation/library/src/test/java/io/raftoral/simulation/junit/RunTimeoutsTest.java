@@ -56,17 +56,15 @@ class RunTimeoutsTest {
         type(
             "w",
             (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(
-                          () -> {
-                            var _ =
-                                variant.contains("child")
-                                    ? context.startChild(child, "c", "").result()
-                                    : context.receive("approval", String.class);
-                          });
-                      return context.receive("never", String.class);
-                    }));
+                context.saga(saga -> {
+                  saga.compensateWith(() -> {
+                    var _ =
+                        variant.contains("child")
+                            ? context.startChild(child, "c", "").result()
+                            : context.receive("approval", String.class);
+                  });
+                  return context.receive("never", String.class);
+                }));
     try (SimulatedCluster cluster = start(ONE_MINUTE, order, child)) {
       cluster.advance(Duration.ofMinutes(30));
       if (variant.contains("failover")) {
@@ -104,11 +102,10 @@ class RunTimeoutsTest {
             "w",
             (context, _) -> {
               try {
-                return context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, "refund"));
-                      return context.receive("never", String.class);
-                    });
+                return context.saga(saga -> {
+                  saga.compensateWith(() -> call(context, "refund"));
+                  return context.receive("never", String.class);
+                });
               } catch (RuntimeException _) {
                 return "expired";
               }
@@ -126,17 +123,16 @@ class RunTimeoutsTest {
         type(
             "w",
             (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, "release"));
-                      var _ = call(context, "reserve");
-                      context
-                          .sideEffect("charge", Boolean.class, _ -> ledger.add("charge"))
-                          .withTimeout(Duration.ofHours(1))
-                          .withLimit("paused")
-                          .call();
-                      return "paid";
-                    }));
+                context.saga(saga -> {
+                  saga.compensateWith(() -> call(context, "release"));
+                  var _ = call(context, "reserve");
+                  context
+                      .sideEffect("charge", Boolean.class, _ -> ledger.add("charge"))
+                      .withTimeout(Duration.ofHours(1))
+                      .withLimit("paused")
+                      .call();
+                  return "paid";
+                }));
     try (SimulatedCluster cluster = start(StartOptions.DEFAULT, order)) {
       cluster.advance(Duration.ofSeconds(secondsBeforeFailover));
       var _ = cluster.killLeader();

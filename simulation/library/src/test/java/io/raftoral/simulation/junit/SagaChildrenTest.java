@@ -96,11 +96,10 @@ class SagaChildrenTest {
   }
 
   private String saga(WorkflowContext context, Callable<?> body) throws Exception {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> step(context, "release", 0));
-          return String.valueOf(body.call());
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> step(context, "release", 0));
+      return String.valueOf(body.call());
+    });
   }
 
   private String inTurn(WorkflowContext context) {
@@ -195,15 +194,14 @@ class SagaChildrenTest {
     VirtualCluster.of(3)
         .register(type, booking)
         .faults(FaultPlan.fromSeed(seed).without("client"))
-        .run(
-            cluster -> {
-              runTrip(cluster, type, form);
+        .run(cluster -> {
+          runTrip(cluster, type, form);
 
-              assertThat(calls).contains("release");
-              if (!calls.getLast().equals("release")) {
-                assertThat(warnings(cluster)).contains(RunWarning.OUTCOME_UNKNOWN);
-              }
-            });
+          assertThat(calls).contains("release");
+          if (!calls.getLast().equals("release")) {
+            assertThat(warnings(cluster)).contains(RunWarning.OUTCOME_UNKNOWN);
+          }
+        });
   }
 
   @Test
@@ -241,17 +239,16 @@ class SagaChildrenTest {
   @Test
   void aChildOfTheSagasOwnCleanupFinishes() {
     var type =
-        type(
-            (context, _) ->
-                saga(
-                    context,
-                    () -> {
-                      try {
-                        return step(context, "charge", 0) + book(context, "flight").result();
-                      } finally {
-                        var _ = context.shielded(() -> book(context, "museum"));
-                      }
-                    }));
+        type((context, _) ->
+            saga(
+                context,
+                () -> {
+                  try {
+                    return step(context, "charge", 0) + book(context, "flight").result();
+                  } finally {
+                    var _ = context.shielded(() -> book(context, "museum"));
+                  }
+                }));
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       runTrip(cluster, type, Form.IN_TURN);
 
@@ -263,10 +260,8 @@ class SagaChildrenTest {
   @Test
   void aCancelledRunWaitsForTheChildThatItWasNotAwaiting() {
     var type =
-        type(
-            (context, _) ->
-                saga(
-                    context, () -> book(context, "hotel").id() + book(context, "museum").result()));
+        type((context, _) ->
+            saga(context, () -> book(context, "hotel").id() + book(context, "museum").result()));
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       var _ = cluster.start(type, "w", "");
       cluster.advance(ofSeconds(1));
@@ -283,26 +278,25 @@ class SagaChildrenTest {
   @ValueSource(strings = {"before the saga", "with a policy"})
   void anotherChildKeepsRunning(String started) {
     var type =
-        type(
-            (context, _) -> {
-              Callable<String> flight = () -> book(context, "flight").result();
-              try {
-                return switch (started) {
-                  case "before the saga" -> book(context, "museum").id() + saga(context, flight);
-                  default ->
-                      saga(
-                          context,
-                          () ->
-                              context
-                                      .startChild(
-                                          booking, "museum", "museum", ParentClosePolicy.TERMINATE)
-                                      .id()
-                                  + flight.call());
-                };
-              } catch (WorkflowFailedException _) {
-                return context.child("museum", String.class).result();
-              }
-            });
+        type((context, _) -> {
+          Callable<String> flight = () -> book(context, "flight").result();
+          try {
+            return switch (started) {
+              case "before the saga" -> book(context, "museum").id() + saga(context, flight);
+              default ->
+                  saga(
+                      context,
+                      () ->
+                          context
+                                  .startChild(
+                                      booking, "museum", "museum", ParentClosePolicy.TERMINATE)
+                                  .id()
+                              + flight.call());
+            };
+          } catch (WorkflowFailedException _) {
+            return context.child("museum", String.class).result();
+          }
+        });
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       assertThat(cluster.start(type, "w", "").result()).isEqualTo("book museum");
     }
@@ -312,15 +306,14 @@ class SagaChildrenTest {
   @ValueSource(booleans = {false, true})
   void aStuckChildDelaysTheCompensationByHalfAnHour(boolean timesOut) {
     var type =
-        type(
-            (context, _) ->
-                saga(
-                    context,
-                    () -> {
-                      ChildWorkflow<String> stuck = book(context, "stuck");
-                      var _ = context.startChild(booking, "also stuck", "stuck");
-                      return timesOut ? stuck.result() : book(context, "flight").result();
-                    }));
+        type((context, _) ->
+            saga(
+                context,
+                () -> {
+                  ChildWorkflow<String> stuck = book(context, "stuck");
+                  var _ = context.startChild(booking, "also stuck", "stuck");
+                  return timesOut ? stuck.result() : book(context, "flight").result();
+                }));
     try (VirtualCluster cluster = VirtualCluster.of(3).register(type, booking).open()) {
       Duration timeout = timesOut ? ofSeconds(1) : Duration.ofHours(10);
       var _ = cluster.client().start(type, "w", "", StartOptions.DEFAULT.withTimeout(timeout));
@@ -341,24 +334,22 @@ class SagaChildrenTest {
   void replayFollowsTheRecordedPolicy(boolean abandonedAtFirst) {
     boolean[] abandons = {abandonedAtFirst};
     var type =
-        type(
-            (context, _) -> {
-              try {
-                return saga(
-                    context,
-                    () -> {
-                      var _ =
-                          abandons[0]
-                              ? context.startChild(
-                                  booking, "hotel", "hotel", ParentClosePolicy.ABANDON)
-                              : book(context, "hotel");
-                      return book(context, "flight").result();
-                    });
-              } catch (WorkflowFailedException _) {
-                context.sleep(ofMinutes(1));
-                return "given up";
-              }
-            });
+        type((context, _) -> {
+          try {
+            return saga(
+                context,
+                () -> {
+                  var _ =
+                      abandons[0]
+                          ? context.startChild(booking, "hotel", "hotel", ParentClosePolicy.ABANDON)
+                          : book(context, "hotel");
+                  return book(context, "flight").result();
+                });
+          } catch (WorkflowFailedException _) {
+            context.sleep(ofMinutes(1));
+            return "given up";
+          }
+        });
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       var run = cluster.start(type, "w", "");
       cluster.advance(ofSeconds(30));
@@ -373,29 +364,27 @@ class SagaChildrenTest {
   void aRestartBooksEverythingAgain() {
     boolean[] soldOut = {true};
     var type =
-        type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context, "release", 0));
-                      ChildWorkflow<String> hotel = book(context, "hotel");
-                      context.sleep(ofSeconds(1));
-                      var _ =
-                          context
-                              .sideEffect(
-                                  "pay",
-                                  String.class,
-                                  _ -> {
-                                    if (soldOut[0]) {
-                                      throw new IllegalArgumentException("declined");
-                                    }
-                                    return "";
-                                  })
-                              .withTimeout(ofSeconds(1))
-                              .notOn(List.of(IllegalArgumentException.class))
-                              .call();
-                      return hotel.result();
-                    }));
+        type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> step(context, "release", 0));
+              ChildWorkflow<String> hotel = book(context, "hotel");
+              context.sleep(ofSeconds(1));
+              var _ =
+                  context
+                      .sideEffect(
+                          "pay",
+                          String.class,
+                          _ -> {
+                            if (soldOut[0]) {
+                              throw new IllegalArgumentException("declined");
+                            }
+                            return "";
+                          })
+                      .withTimeout(ofSeconds(1))
+                      .notOn(List.of(IllegalArgumentException.class))
+                      .call();
+              return hotel.result();
+            }));
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type, booking).open()) {
       runTrip(cluster, type, Form.IN_TURN);
       soldOut[0] = false;
@@ -410,23 +399,22 @@ class SagaChildrenTest {
   @Test
   void theCleanupOfABranchIsNotReportedAsOvertaken() {
     var type =
-        type(
-            (context, input) -> {
-              if (!input.isEmpty()) {
-                return input;
-              }
-              context.onSignal("roll", String.class, (String _) -> context.continueAsNew("next"));
-              Callable<String> hold =
-                  () -> {
-                    try {
-                      context.sleep(ofMinutes(5));
-                      return "";
-                    } finally {
-                      var _ = context.shielded(() -> step(context, "release", 1));
-                    }
-                  };
-              return context.all(List.of(hold)).getFirst();
-            });
+        type((context, input) -> {
+          if (!input.isEmpty()) {
+            return input;
+          }
+          context.onSignal("roll", String.class, (String _) -> context.continueAsNew("next"));
+          Callable<String> hold =
+              () -> {
+                try {
+                  context.sleep(ofMinutes(5));
+                  return "";
+                } finally {
+                  var _ = context.shielded(() -> step(context, "release", 1));
+                }
+              };
+          return context.all(List.of(hold)).getFirst();
+        });
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       var run = cluster.start(type, "w", "");
       cluster.advance(ofSeconds(1));

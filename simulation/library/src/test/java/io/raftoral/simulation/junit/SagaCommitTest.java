@@ -34,27 +34,24 @@ class SagaCommitTest {
   }
 
   private String pay(WorkflowContext context, Consumer<WorkflowContext> afterCharge) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(
-              () -> {
-                context.sleep(ofMinutes(1));
-                step(context, "refund");
-              });
-          step(context, "charge");
-          afterCharge.accept(context);
-          return "paid";
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> {
+        context.sleep(ofMinutes(1));
+        step(context, "refund");
+      });
+      step(context, "charge");
+      afterCharge.accept(context);
+      return "paid";
+    });
   }
 
   /** The seed decides whether the handler or the main code receives the cancellation first. */
   private List<String> outcomes(WorkflowCode<String, String> code) {
     return IntStream.range(0, 6)
-        .mapToObj(
-            seed -> {
-              calls.clear();
-              return cancelDuringHandler(code, seed) + " " + calls;
-            })
+        .mapToObj(seed -> {
+          calls.clear();
+          return cancelDuringHandler(code, seed) + " " + calls;
+        })
         .toList();
   }
 
@@ -91,12 +88,11 @@ class SagaCommitTest {
   private static void both(WorkflowContext context, Runnable first, Runnable second) {
     context.all(
         Stream.of(first, second)
-            .<Callable<Integer>>map(
-                task ->
-                    () -> {
-                      task.run();
-                      return 0;
-                    })
+            .<Callable<Integer>>map(task ->
+                () -> {
+                  task.run();
+                  return 0;
+                })
             .toList());
   }
 
@@ -156,18 +152,16 @@ class SagaCommitTest {
   void otherCodeStillCompletes(String variant) {
 
     List<String> outcomes =
-        outcomes(
-            (context, _) ->
-                switch (variant) {
-                  case "shielded" ->
-                      context.shielded(() -> pay(context, SagaCommitTest::awaitHandlers));
-                  case "no compensation" ->
-                      context.saga(_ -> "" + context.await(context::handlersFinished, ofHours(2)));
-                  case "after the saga" ->
-                      pay(context, _ -> {}) + context.await(context::handlersFinished, ofHours(2));
-                  default ->
-                      pay(context, _ -> context.shielded(() -> context.sleep(ofSeconds(10))));
-                });
+        outcomes((context, _) ->
+            switch (variant) {
+              case "shielded" ->
+                  context.shielded(() -> pay(context, SagaCommitTest::awaitHandlers));
+              case "no compensation" ->
+                  context.saga(_ -> "" + context.await(context::handlersFinished, ofHours(2)));
+              case "after the saga" ->
+                  pay(context, _ -> {}) + context.await(context::handlersFinished, ofHours(2));
+              default -> pay(context, _ -> context.shielded(() -> context.sleep(ofSeconds(10))));
+            });
 
     assertThat(outcomes).containsAnyOf("COMPLETED [charge]", "COMPLETED []");
   }
@@ -194,12 +188,11 @@ class SagaCommitTest {
                   "hold",
                   String.class,
                   _ ->
-                      context.saga(
-                          saga -> {
-                            saga.compensateWith(() -> step(context, "release"));
-                            context.sleep(ofHours(1));
-                            return 0;
-                          }));
+                      context.saga(saga -> {
+                        saga.compensateWith(() -> step(context, "release"));
+                        context.sleep(ofHours(1));
+                        return 0;
+                      }));
               return pay(
                   context,
                   _ -> context.shielded(() -> context.sleep(ofSeconds(hasReturned ? 5 : 90))));

@@ -19,14 +19,13 @@ import org.junit.jupiter.api.Test;
 class SignalWithStartAndIdReuseTest {
   /** Adds two signalled numbers, and fails on a negative one. */
   private static final WorkflowType<String, Integer> SUM =
-      type(
-          (context, input) -> {
-            int first = context.receive("add", Integer.class);
-            if (first < 0) {
-              throw new IllegalArgumentException("a negative number");
-            }
-            return first + context.receive("add", Integer.class);
-          });
+      type((context, input) -> {
+        int first = context.receive("add", Integer.class);
+        if (first < 0) {
+          throw new IllegalArgumentException("a negative number");
+        }
+        return first + context.receive("add", Integer.class);
+      });
 
   private static WorkflowType<String, Integer> type(WorkflowCode<String, Integer> code) {
     return WorkflowType.of("sum", 1, String.class, Integer.class, code);

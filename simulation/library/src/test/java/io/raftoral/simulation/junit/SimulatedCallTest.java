@@ -46,11 +46,10 @@ class SimulatedCallTest {
     }
 
     public int run(boolean onWorker) {
-      return Workflow.saga(
-          saga -> {
-            saga.compensateWith(this::refund);
-            return onWorker ? Workflow.task(CHARGE, 1999).call() : charge();
-          });
+      return Workflow.saga(saga -> {
+        saga.compensateWith(this::refund);
+        return onWorker ? Workflow.task(CHARGE, 1999).call() : charge();
+      });
     }
 
     @SideEffect(timeout = "10s", finishOnCancel = false, retry = @Retry(attempts = 2))
@@ -69,14 +68,13 @@ class SimulatedCallTest {
   private final SimulatedCluster.Builder builder =
       SimulatedCluster.of(1)
           .register(Purchase.class, bank)
-          .worker(
-              worker ->
-                  worker.handle(
-                      CHARGE,
-                      (cents, effect) -> {
-                        bank.charge(cents, effect.operationKey());
-                        return 1;
-                      }))
+          .worker(worker ->
+              worker.handle(
+                  CHARGE,
+                  (cents, effect) -> {
+                    bank.charge(cents, effect.operationKey());
+                    return 1;
+                  }))
           .reset(bank.charges::clear);
 
   @RegisterExtension final SimulatedCluster cluster = builder.build();
@@ -117,11 +115,10 @@ class SimulatedCallTest {
     EveryStep<?, ?> test =
         cluster
             .everyStepOf(Purchase::run, "p", onWorker)
-            .withCheck(
-                run ->
-                    assertThat(bank.charges)
-                        .as("the ledger")
-                        .hasSize(run.summary().status() == RunStatus.COMPLETED ? 1 : 0));
+            .withCheck(run ->
+                assertThat(bank.charges)
+                    .as("the ledger")
+                    .hasSize(run.summary().status() == RunStatus.COMPLETED ? 1 : 0));
     assertThatThrownBy(test::survivesCancellation)
         .hasMessageContainingAll("it is cancelled", "the ledger", "1999");
   }
@@ -163,11 +160,10 @@ class SimulatedCallTest {
     bank.onCharge =
         _ ->
             SimulatedCall.taking(Duration.ofSeconds(1))
-                .run(
-                    () -> {
-                      cluster.client().handle("p").signal("webhook", 1);
-                      throw new IllegalArgumentException("declined");
-                    });
+                .run(() -> {
+                  cluster.client().handle("p").signal("webhook", 1);
+                  throw new IllegalArgumentException("declined");
+                });
     assertThatThrownBy(cluster.start(Purchase::run, "p", false)::result)
         .hasMessageContainingAll("IllegalArgumentException", "declined");
   }

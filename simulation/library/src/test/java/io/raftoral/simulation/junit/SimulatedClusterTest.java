@@ -181,11 +181,10 @@ class SimulatedClusterTest {
             String whileBranchesRan =
                 context
                         .all(
-                            List.of(
-                                () -> {
-                                  call(context, context.workflowId(), "branch");
-                                  return received.get();
-                                }))
+                            List.of(() -> {
+                              call(context, context.workflowId(), "branch");
+                              return received.get();
+                            }))
                         .getFirst()
                     + received.get();
             context
@@ -280,21 +279,19 @@ class SimulatedClusterTest {
   void effectsThatRepeatUnderOneKeySurviveACrashAtEveryStep() {
     cluster
         .everyStepOf(charging, "crash-replay", 7)
-        .withCheck(
-            run ->
-                assertThat((Set<String>) new TreeSet<>(charges))
-                    .as("charged under three keys")
-                    .hasSize(3))
+        .withCheck(run ->
+            assertThat((Set<String>) new TreeSet<>(charges))
+                .as("charged under three keys")
+                .hasSize(3))
         .survives(Disaster.LEADER_CRASH);
   }
 
   @Test
   void anUnhandledUnknownOutcomeIsReportedWithItsPosition() {
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .everyStepOf(failsOnUnknownOutcome, "crash-replay", "news")
-                    .survives(Disaster.LEADER_CRASH))
+    assertThatThrownBy(() ->
+            cluster
+                .everyStepOf(failsOnUnknownOutcome, "crash-replay", "news")
+                .survives(Disaster.LEADER_CRASH))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("workflow careless misbehaves when the leader dies at position")
         .hasMessageContaining("expected: COMPLETED \"posted news\"")
@@ -303,11 +300,8 @@ class SimulatedClusterTest {
 
   @Test
   void anUnhandledUnknownOutcomeIsDetectedByAFullClusterCrash() {
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .everyStepOf(failsOnUnknownOutcome, "news", "x")
-                    .survives(Disaster.COLD_RESTART))
+    assertThatThrownBy(() ->
+            cluster.everyStepOf(failsOnUnknownOutcome, "news", "x").survives(Disaster.COLD_RESTART))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(
             "workflow careless misbehaves when all nodes die at once at position 0 (its start)")
@@ -317,11 +311,8 @@ class SimulatedClusterTest {
   @Test
   void aFaultThatNeedsMoreNodesIsRejected() {
     SimulatedCluster singleNodeCluster = SimulatedCluster.of(1).register(reminder).build();
-    assertThatThrownBy(
-            () ->
-                singleNodeCluster
-                    .everyStepOf(reminder, "r", "milk")
-                    .survives(Disaster.LEADER_CRASH))
+    assertThatThrownBy(() ->
+            singleNodeCluster.everyStepOf(reminder, "r", "milk").survives(Disaster.LEADER_CRASH))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("the failure in which the leader dies requires 3 nodes, but the cluster has 1");
   }

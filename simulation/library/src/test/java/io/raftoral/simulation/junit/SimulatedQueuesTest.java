@@ -105,9 +105,8 @@ class SimulatedQueuesTest {
         assertThat(each.result(Duration.ofHours(1))).isEqualTo(each.id());
       }
       assertThat(maxOpen).isEqualTo(CONCURRENCY);
-      ordersByCustomer.forEach(
-          (customer, ids) ->
-              assertThat(ids).as(customer).containsExactlyElementsOf(expected.get(customer)));
+      ordersByCustomer.forEach((customer, ids) ->
+          assertThat(ids).as(customer).containsExactlyElementsOf(expected.get(customer)));
       // A permit of a crashed node is released only after its timeout.
       cluster.advance(Duration.ofMinutes(1));
       assertThat(cluster.client().queues().list())

@@ -101,13 +101,12 @@ class SimulatedWorkersTest {
   @Test
   void aHandlerThatIgnoresItsInterruptIsListedAsRunningAndNamedInTheHistory() {
     var type =
-        open(
-            (context, title) ->
-                context
-                    .task(RENDER, title)
-                    .withRetry(RetryPolicy.NONE)
-                    .withTimeout(Duration.ofSeconds(1))
-                    .call());
+        open((context, title) ->
+            context
+                .task(RENDER, title)
+                .withRetry(RetryPolicy.NONE)
+                .withTimeout(Duration.ofSeconds(1))
+                .call());
     var _ =
         cluster
             .client()
@@ -168,9 +167,8 @@ class SimulatedWorkersTest {
     TaskType<String, String> unhandled =
         TaskType.of("print", String.class, String.class).withRetry(RetryPolicy.NONE);
     var before =
-        open(
-            (context, _) ->
-                context.task(RENDER, "invoice").call() + context.task(unhandled, "").call());
+        open((context, _) ->
+            context.task(RENDER, "invoice").call() + context.task(unhandled, "").call());
     var _ = startWorker(Duration.ZERO);
     var _ = cluster.start(before, "w", "");
     cluster.advance(Duration.ofSeconds(5));
@@ -201,13 +199,12 @@ class SimulatedWorkersTest {
   @Test
   void waitingForAWorkerUsesNoAttemptAndNoTimeoutAndSurvivesFailovers() {
     var type =
-        open(
-            (context, input) ->
-                context
-                    .task(RENDER, input)
-                    .withDelivery(Delivery.AT_MOST_ONCE)
-                    .withTimeout(Duration.ofSeconds(1))
-                    .call());
+        open((context, input) ->
+            context
+                .task(RENDER, input)
+                .withDelivery(Delivery.AT_MOST_ONCE)
+                .withTimeout(Duration.ofSeconds(1))
+                .call());
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     cluster.advance(Duration.ofDays(1));
     cluster.restartAll();
@@ -235,19 +232,18 @@ class SimulatedWorkersTest {
   @Test
   void anAtMostOnceTaskThatLosesARaceBeforeAWorkerGetsItHasNoUnknownOutcome() {
     var type =
-        type(
-            (context, input) ->
-                context.race(
-                    List.of(
-                        context
-                                .task(RENDER, input)
-                                .withTimeout(Duration.ofSeconds(1))
-                                .withDelivery(Delivery.AT_MOST_ONCE)
-                            ::call,
-                        () -> {
-                          context.commit();
-                          return "cached";
-                        })));
+        type((context, input) ->
+            context.race(
+                List.of(
+                    context
+                            .task(RENDER, input)
+                            .withTimeout(Duration.ofSeconds(1))
+                            .withDelivery(Delivery.AT_MOST_ONCE)
+                        ::call,
+                    () -> {
+                      context.commit();
+                      return "cached";
+                    })));
     builder.register(type);
     int cancelledAfterIntent = 0;
     for (int seed = 1; seed <= 20; seed++) {
@@ -303,9 +299,8 @@ class SimulatedWorkersTest {
   @Test
   void aLostWorkerLeavesAnAtMostOnceOutcomeUnknown() {
     var type =
-        open(
-            (context, input) ->
-                context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
+        open((context, input) ->
+            context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
     var _ = startWorker(Duration.ofHours(1));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     awaitTaskEvents(1);
@@ -319,9 +314,8 @@ class SimulatedWorkersTest {
   @Tag("long")
   void scalingToZeroAndBackFailsNoAttempt() {
     var type =
-        open(
-            (context, input) ->
-                context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
+        open((context, input) ->
+            context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
     List<SimulatedRun<String>> runs =
         IntStream.range(0, 40).mapToObj(i -> cluster.start(type, "w" + i, i + "-")).toList();
     List<Worker> workers =
@@ -385,9 +379,8 @@ class SimulatedWorkersTest {
   void anOverloadedWorkerCompletesEveryTaskInItsFirstAttempt() {
     // The backlog lasts longer than both a lease and the timeout of an attempt.
     var type =
-        open(
-            (context, title) ->
-                context.task(RENDER, title).withTimeout(Duration.ofSeconds(1)).call());
+        open((context, title) ->
+            context.task(RENDER, title).withTimeout(Duration.ofSeconds(1)).call());
     var _ = startWorker(Duration.ofMillis(800), 2);
     List<String> ids = IntStream.range(0, 40).mapToObj(i -> "w" + i).toList();
     var runs = ids.stream().map(id -> cluster.start(type, id, id)).toList();
@@ -401,20 +394,19 @@ class SimulatedWorkersTest {
   void aSequentialTaskWaitsForNoTimer() {
     builder.owners(Owners.LEADER);
     var type =
-        open(
-            (context, kind) -> {
-              for (int i = 0; i < 200; i++) {
-                if (kind.equals("task")) {
-                  context.task(RENDER, kind).call();
-                } else {
-                  context
-                      .sideEffect("local", String.class, effect -> recordStep())
-                      .withTimeout(Duration.ofHours(1))
-                      .call();
-                }
-              }
-              return kind;
-            });
+        open((context, kind) -> {
+          for (int i = 0; i < 200; i++) {
+            if (kind.equals("task")) {
+              context.task(RENDER, kind).call();
+            } else {
+              context
+                  .sideEffect("local", String.class, effect -> recordStep())
+                  .withTimeout(Duration.ofHours(1))
+                  .call();
+            }
+          }
+          return kind;
+        });
     cluster.client().worker().handle(RENDER, (input, effect) -> recordStep()).start();
 
     // The shortest timer would add 1 ms of simulated time to each task.
@@ -442,20 +434,18 @@ class SimulatedWorkersTest {
   @Test
   void aLocalEffectCanBecomeATaskWhileRunsAreOpen() {
     var type =
-        open(
-            (context, input) ->
-                context
-                        .sideEffect("render", String.class, effect -> "local")
-                        .withTimeout(Duration.ofHours(1))
-                        .call()
-                    + context.receive("go", String.class));
+        open((context, input) ->
+            context
+                    .sideEffect("render", String.class, effect -> "local")
+                    .withTimeout(Duration.ofHours(1))
+                    .call()
+                + context.receive("go", String.class));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     cluster.advance(Duration.ofSeconds(1));
     cluster.deploy(
-        type(
-            (context, input) ->
-                context.task(RENDER, input).withRetry(RetryPolicy.NONE).call()
-                    + context.receive("go", String.class)));
+        type((context, input) ->
+            context.task(RENDER, input).withRetry(RetryPolicy.NONE).call()
+                + context.receive("go", String.class)));
     run.signal("go", "!");
     assertThat(run.result()).isEqualTo("local!");
   }
@@ -471,9 +461,8 @@ class SimulatedWorkersTest {
   @Test
   void aTaskNeedsARetryPolicy() {
     var type =
-        open(
-            (context, input) ->
-                context.task(TaskType.of("bare", String.class, String.class), input).call());
+        open((context, input) ->
+            context.task(TaskType.of("bare", String.class, String.class), input).call());
     assertThatThrownBy(cluster.start(type, "w", "a")::result)
         .hasMessageContaining("task bare has no retry policy");
   }

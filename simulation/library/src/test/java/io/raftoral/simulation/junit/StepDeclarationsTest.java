@@ -84,21 +84,19 @@ class StepDeclarationsTest {
                 RetryPolicy.exponential(4, ofSeconds(1))
                     .notExecutedOn(List.of(IllegalStateException.class)));
     var type =
-        type(
-            (context, input) ->
-                "attempt "
-                    + context
-                        .task(task, input)
-                        .notExecutedOn(List.of(IllegalArgumentException.class))
-                        .notExecutedOn(List.of(ArithmeticException.class))
-                        .withDelivery(Delivery.AT_MOST_ONCE)
-                        .call());
+        type((context, input) ->
+            "attempt "
+                + context
+                    .task(task, input)
+                    .notExecutedOn(List.of(IllegalArgumentException.class))
+                    .notExecutedOn(List.of(ArithmeticException.class))
+                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .call());
     try (VirtualCluster cluster =
         VirtualCluster.of(1)
             .register(type)
-            .worker(
-                worker ->
-                    worker.handle(task, (_, effect) -> succeedInFourthAttempt(effect.attempt())))
+            .worker(worker ->
+                worker.handle(task, (_, effect) -> succeedInFourthAttempt(effect.attempt())))
             .open()) {
       assertThat(cluster.start(type, "w", "").result()).isEqualTo("attempt 4");
     }
@@ -144,16 +142,14 @@ class StepDeclarationsTest {
   }
 
   private static WorkflowType<String, String> slowCleanup(UnaryOperator<Effect<String>> declare) {
-    return type(
-        (context, _) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> context.sleep(ofMinutes(10)));
-                  return declare
-                      .apply(context.sideEffect("quote", String.class, _ -> quote()))
-                      .withTimeout(ofSeconds(10))
-                      .call();
-                }));
+    return type((context, _) ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> context.sleep(ofMinutes(10)));
+          return declare
+              .apply(context.sideEffect("quote", String.class, _ -> quote()))
+              .withTimeout(ofSeconds(10))
+              .call();
+        }));
   }
 
   @Test
@@ -165,11 +161,10 @@ class StepDeclarationsTest {
       run.cancel("stop");
       cluster.advance(ofSeconds(10));
       cluster.deploy(
-          slowCleanup(
-              step ->
-                  step.readOnly()
-                      .rejectsLateRequests()
-                      .notExecutedOn(List.of(IllegalStateException.class))));
+          slowCleanup(step ->
+              step.readOnly()
+                  .rejectsLateRequests()
+                  .notExecutedOn(List.of(IllegalStateException.class))));
       assertThat(run.isDone()).isFalse();
       cluster.advance(ofMinutes(10));
 
@@ -199,14 +194,13 @@ class StepDeclarationsTest {
         .hasMessageContaining("VerifiedRead.read: a readOnly step has no outcome to verify");
 
     var type =
-        type(
-            (context, _) ->
-                context
-                    .sideEffect("read", String.class, _ -> "read")
-                    .withTimeout(ofSeconds(1))
-                    .withVerify(_ -> Verified.unknown())
-                    .readOnly()
-                    .call());
+        type((context, _) ->
+            context
+                .sideEffect("read", String.class, _ -> "read")
+                .withTimeout(ofSeconds(1))
+                .withVerify(_ -> Verified.unknown())
+                .readOnly()
+                .call());
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       assertThatThrownBy(cluster.start(type, "w", "")::result)
           .hasMessageContaining("effect read is read-only, so it has no outcome to verify");

@@ -180,11 +180,10 @@ class StoredRunUpgradeTest {
 
   /** Uses only default options, in a failing step, a race and an at-most-once step. */
   private static WorkflowType<String, String> defaults() {
-    return type(
-        (context, _) -> {
-          context.sleep(HOUR);
-          return flaky(context) + ", " + slowLoser(context) + ", " + doubtful(context);
-        });
+    return type((context, _) -> {
+      context.sleep(HOUR);
+      return flaky(context) + ", " + slowLoser(context) + ", " + doubtful(context);
+    });
   }
 
   private static String flaky(WorkflowContext context) {
@@ -289,27 +288,24 @@ class StoredRunUpgradeTest {
               return "child";
             });
     var parent =
-        type(
-            (context, _) -> {
-              context.onSignal(
-                  "check",
-                  String.class,
-                  _ ->
-                      context
-                          .sideEffect(
-                              "check",
-                              String.class,
-                              _ -> slow(MINUTE).withLostReply().call(() -> ""))
-                          .withTimeout(HOUR)
-                          .call());
-              String result = context.startChild(child, "c", "").result();
-              try {
-                context.sleep(HOUR);
-                return result;
-              } catch (SideEffectFailedException failed) {
-                return result + ", failed check";
-              }
-            });
+        type((context, _) -> {
+          context.onSignal(
+              "check",
+              String.class,
+              _ ->
+                  context
+                      .sideEffect(
+                          "check", String.class, _ -> slow(MINUTE).withLostReply().call(() -> ""))
+                      .withTimeout(HOUR)
+                      .call());
+          String result = context.startChild(child, "c", "").result();
+          try {
+            context.sleep(HOUR);
+            return result;
+          } catch (SideEffectFailedException failed) {
+            return result + ", failed check";
+          }
+        });
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3)
             .register(parent.withOldRules(OldRules.EDITION_1), child)
@@ -353,11 +349,10 @@ class StoredRunUpgradeTest {
       assertThat(payments.charges).hasSize(charges);
       assertThat(cluster.client().warnings("order", run.describe().summary().run()))
           .hasSize(charges - 1)
-          .allSatisfy(
-              warning -> {
-                assertThat(warning.kind()).isEqualTo(RunWarning.OUTCOME_UNKNOWN);
-                assertThat(warning.message()).contains("charge", "operationKey()");
-              });
+          .allSatisfy(warning -> {
+            assertThat(warning.kind()).isEqualTo(RunWarning.OUTCOME_UNKNOWN);
+            assertThat(warning.message()).contains("charge", "operationKey()");
+          });
     }
   }
 
@@ -369,19 +364,17 @@ class StoredRunUpgradeTest {
     payments.faults.add("lost");
     storedCheckouts(3, OldRules.EDITION_2, payments)
         .faults(FaultPlan.parse("seed 1"))
-        .run(
-            cluster -> {
-              var run =
-                  cluster.start(Checkout::run, "order", new Accessors("operationKey", accessor));
-              cluster.advance(MINUTE);
-              cluster.deploy(OptedInCheckout.class, payments);
-              cluster.advance(Duration.ofHours(2));
+        .run(cluster -> {
+          var run = cluster.start(Checkout::run, "order", new Accessors("operationKey", accessor));
+          cluster.advance(MINUTE);
+          cluster.deploy(OptedInCheckout.class, payments);
+          cluster.advance(Duration.ofHours(2));
 
-              assertThat(run.result()).isEqualTo("paid");
-              assertThat(payments.charges).hasSize(charges);
-              assertThat(cluster.client().warnings("order", run.describe().summary().run()))
-                  .hasSize(charges - 1);
-            });
+          assertThat(run.result()).isEqualTo("paid");
+          assertThat(payments.charges).hasSize(charges);
+          assertThat(cluster.client().warnings("order", run.describe().summary().run()))
+              .hasSize(charges - 1);
+        });
   }
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
@@ -394,32 +387,31 @@ class StoredRunUpgradeTest {
 
   /** Calls a step whose body does what the input says, and then waits for a day. */
   private static WorkflowType<String, String> fallback(UnaryOperator<Effect<String>> options) {
-    return type(
-        (context, input) -> {
-          if (input.equals("later")) {
-            context.sleep(Duration.ofHours(1));
-          }
-          String result;
-          try {
-            result =
-                options
-                    .apply(
-                        context.sideEffect(
-                            "call",
-                            String.class,
-                            _ -> {
-                              if (input.equals("fails")) {
-                                throw new IllegalStateException("503");
-                              }
-                              return "called";
-                            }))
-                    .call();
-          } catch (SideEffectFailedException _) {
-            result = "fallback";
-          }
-          context.sleep(Duration.ofDays(1));
-          return result;
-        });
+    return type((context, input) -> {
+      if (input.equals("later")) {
+        context.sleep(Duration.ofHours(1));
+      }
+      String result;
+      try {
+        result =
+            options
+                .apply(
+                    context.sideEffect(
+                        "call",
+                        String.class,
+                        _ -> {
+                          if (input.equals("fails")) {
+                            throw new IllegalStateException("503");
+                          }
+                          return "called";
+                        }))
+                .call();
+      } catch (SideEffectFailedException _) {
+        result = "fallback";
+      }
+      context.sleep(Duration.ofDays(1));
+      return result;
+    });
   }
 
   static Stream<Named<UnaryOperator<Effect<String>>>> advisedOptions() {
@@ -456,42 +448,40 @@ class StoredRunUpgradeTest {
 
   /** Loses a race, has an at-most-once step fail, and leaves a child open. */
   private static WorkflowType<String, String> mixed(boolean isUpgraded, boolean keepsOldBehavior) {
-    return type(
-        (context, input) -> {
-          if (input.equals("child")) {
-            context.sleep(Duration.ofDays(9));
-            return "";
-          }
-          Effect<String> call =
-              context.sideEffect("slow", String.class, _ -> slow(MINUTE).call(() -> "step"));
-          Effect<String> once =
-              context
-                  .sideEffect(
-                      "once", String.class, _ -> slow(MINUTE).withLostReply().call(() -> "once"))
-                  .withDelivery(Delivery.AT_MOST_ONCE);
-          if (isUpgraded) {
-            call = call.withTimeout(Duration.ofHours(1));
-            once =
-                once.withTimeout(Duration.ofHours(1)).withVerify(_ -> Verified.happened("found"));
-          }
-          Effect<String> step = keepsOldBehavior ? call.withFinishOnCancel(false) : call;
-          String result =
-              Workflow.race(
-                  List.<Callable<String>>of(
-                      step::call,
-                      () -> {
-                        context.sleep(Duration.ofSeconds(1));
-                        return "timer";
-                      }));
-          try {
-            result += once.call();
-          } catch (SideEffectFailedException _) {
-            result += ", failed";
-          }
-          var _ = context.startChild(mixed(isUpgraded, keepsOldBehavior), "c", "child");
-          context.sleep(Duration.ofDays(1));
-          return result;
-        });
+    return type((context, input) -> {
+      if (input.equals("child")) {
+        context.sleep(Duration.ofDays(9));
+        return "";
+      }
+      Effect<String> call =
+          context.sideEffect("slow", String.class, _ -> slow(MINUTE).call(() -> "step"));
+      Effect<String> once =
+          context
+              .sideEffect(
+                  "once", String.class, _ -> slow(MINUTE).withLostReply().call(() -> "once"))
+              .withDelivery(Delivery.AT_MOST_ONCE);
+      if (isUpgraded) {
+        call = call.withTimeout(Duration.ofHours(1));
+        once = once.withTimeout(Duration.ofHours(1)).withVerify(_ -> Verified.happened("found"));
+      }
+      Effect<String> step = keepsOldBehavior ? call.withFinishOnCancel(false) : call;
+      String result =
+          Workflow.race(
+              List.<Callable<String>>of(
+                  step::call,
+                  () -> {
+                    context.sleep(Duration.ofSeconds(1));
+                    return "timer";
+                  }));
+      try {
+        result += once.call();
+      } catch (SideEffectFailedException _) {
+        result += ", failed";
+      }
+      var _ = context.startChild(mixed(isUpgraded, keepsOldBehavior), "c", "child");
+      context.sleep(Duration.ofDays(1));
+      return result;
+    });
   }
 
   @ParameterizedTest
@@ -509,26 +499,25 @@ class StoredRunUpgradeTest {
 
   /** The handler's step keeps the main code from resuming until long after its own step failed. */
   private static WorkflowType<String, String> busy() {
-    return type(
-        (context, _) -> {
-          context.onSignal(
-              "work",
-              Duration.class,
-              duration ->
-                  context
-                      .sideEffect("work", String.class, _ -> slow(duration).call(() -> ""))
-                      .withTimeout(Duration.ofHours(2))
-                      .call());
-          try {
-            return context
-                .sideEffect(
-                    "call", String.class, _ -> slow(MINUTE).withLostReply().call(() -> "called"))
-                .withTimeout(Duration.ofHours(2))
-                .call();
-          } catch (SideEffectFailedException _) {
-            return "fallback";
-          }
-        });
+    return type((context, _) -> {
+      context.onSignal(
+          "work",
+          Duration.class,
+          duration ->
+              context
+                  .sideEffect("work", String.class, _ -> slow(duration).call(() -> ""))
+                  .withTimeout(Duration.ofHours(2))
+                  .call());
+      try {
+        return context
+            .sideEffect(
+                "call", String.class, _ -> slow(MINUTE).withLostReply().call(() -> "called"))
+            .withTimeout(Duration.ofHours(2))
+            .call();
+      } catch (SideEffectFailedException _) {
+        return "fallback";
+      }
+    });
   }
 
   private static SimulatedCall slow(Duration duration) {
@@ -620,9 +609,8 @@ class StoredRunUpgradeTest {
 
       schedules.create("s", daily, "Priced", PRICE, ScheduleOptions.DEFAULT);
 
-      assertIdInUse(
-          () ->
-              schedules.create("s", daily, "Priced", "{\"price\":19.91}", ScheduleOptions.DEFAULT));
+      assertIdInUse(() ->
+          schedules.create("s", daily, "Priced", "{\"price\":19.91}", ScheduleOptions.DEFAULT));
     }
   }
 

@@ -58,13 +58,12 @@ class StrictJsonTest {
 
     assertNamesTheField(() -> strict.signal("a", "more", "r", "{\"cent\":2}"));
     assertNamesTheField(() -> strict.query("a", "plus", "{\"cent\":2}"));
-    assertNamesTheField(
-        () ->
-            strict.start(
-                "w",
-                "a",
-                "{\"cents\":1}",
-                StartOptions.DEFAULT.withSignalJson("more", "{\"cent\":2}")));
+    assertNamesTheField(() ->
+        strict.start(
+            "w",
+            "a",
+            "{\"cents\":1}",
+            StartOptions.DEFAULT.withSignalJson("more", "{\"cent\":2}")));
 
     strict.signal("a", "more", "r", "{\"cents\":2}");
     assertThat(strict.handle("a").result()).isEqualTo("3");

@@ -56,11 +56,10 @@ class SuggestedRestartPointTest {
   void aCompensatedSagaIsRepeatedWhateverItsCompensationDid() {
     WorkflowCode<String, String> code =
         (context, _) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> call(context, "alert"));
-                  return order(context);
-                });
+            context.saga(saga -> {
+              saga.compensateWith(() -> call(context, "alert"));
+              return order(context);
+            });
 
     assertThat(callsWithRestart(code)).containsExactly("charge", "alert", "charge", "ship");
   }

@@ -131,13 +131,12 @@ class TaskAdoptionTest {
   @ValueSource(booleans = {false, true})
   void tasksInBranchesSurviveTwoFailovers(boolean everyNode) {
     builder.owners(everyNode ? Owners.EVERY_NODE : Owners.LEADER);
-    open(
-        (context, _) ->
-            context
-                .all(
-                    List.<Callable<String>>of(
-                        atMostOnceTask(context, "a")::call, context.task(RENDER, "b")::call))
-                .toString());
+    open((context, _) ->
+        context
+            .all(
+                List.<Callable<String>>of(
+                    atMostOnceTask(context, "a")::call, context.task(RENDER, "b")::call))
+            .toString());
     startWorker(12_000);
     var run = start("w");
     runForMs(2_000);
@@ -169,11 +168,10 @@ class TaskAdoptionTest {
   }
 
   private void delayAdoption(long ms) {
-    interceptAdoption(
-        () -> {
-          sleep(ms);
-          return ms;
-        });
+    interceptAdoption(() -> {
+      sleep(ms);
+      return ms;
+    });
   }
 
   private SimulatedRun<String> startAndFailOver(Duration timeout) {
@@ -187,10 +185,9 @@ class TaskAdoptionTest {
 
   @Test
   void anInterceptorCannotFailATaskThatIsAlreadyRunning() {
-    interceptAdoption(
-        () -> {
-          throw new IllegalStateException("rate limited");
-        });
+    interceptAdoption(() -> {
+      throw new IllegalStateException("rate limited");
+    });
 
     assertThat(startAndFailOver(Duration.ofMinutes(5)).result()).isEqualTo("w");
     assertThat(events).containsExactly("begin w", "adopted", "end w");
@@ -261,12 +258,11 @@ class TaskAdoptionTest {
       return context.task(RENDER, input).withCancellationWait(Duration.ofMinutes(1)).call();
     } finally {
       var _ =
-          context.shielded(
-              () ->
-                  context
-                      .sideEffect("cleanup", Boolean.class, _ -> events.add("cleanup " + input))
-                      .withTimeout(Duration.ofHours(1))
-                      .call());
+          context.shielded(() ->
+              context
+                  .sideEffect("cleanup", Boolean.class, _ -> events.add("cleanup " + input))
+                  .withTimeout(Duration.ofHours(1))
+                  .call());
     }
   }
 
@@ -284,10 +280,9 @@ class TaskAdoptionTest {
 
   @Test
   void losingTheOwnerAndTheWorkerUsesNoAttempt() {
-    open(
-        (context, input) ->
-            (input.equals("once") ? atMostOnceTask(context, input) : context.task(RENDER, input))
-                .call());
+    open((context, input) ->
+        (input.equals("once") ? atMostOnceTask(context, input) : context.task(RENDER, input))
+            .call());
     startWorker(5_000);
     var atMostOnceRun = start("once");
     var atLeastOnceRun = start("again");
@@ -350,14 +345,13 @@ class TaskAdoptionTest {
 
   @Test
   void onlyALongTaskCostsACommit() {
-    open(
-        (context, input) ->
-            (input.equals("local")
-                    ? context
-                        .sideEffect("render", String.class, _ -> work(input, 900))
-                        .withTimeout(Duration.ofHours(1))
-                    : context.task(RENDER, input))
-                .call());
+    open((context, input) ->
+        (input.equals("local")
+                ? context
+                    .sideEffect("render", String.class, _ -> work(input, 900))
+                    .withTimeout(Duration.ofHours(1))
+                : context.task(RENDER, input))
+            .call());
     cluster
         .client()
         .worker()
@@ -409,12 +403,8 @@ class TaskAdoptionTest {
   @Test
   void declinedTasksWaitForAnotherWorkerWithoutTimingOut() {
     Duration timeout = Duration.ofMillis(500);
-    open(
-        (context, input) ->
-            atMostOnceTask(context, input)
-                .withTimeout(timeout)
-                .withHeartbeatTimeout(timeout)
-                .call());
+    open((context, input) ->
+        atMostOnceTask(context, input).withTimeout(timeout).withHeartbeatTimeout(timeout).call());
     startOutdatedWorker();
     startWorker(200, 1);
     var runs = IntStream.range(0, 30).mapToObj(i -> start("SVG" + i)).toList();
@@ -478,9 +468,8 @@ class TaskAdoptionTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theTotalTimeoutEndsTheWaitForAWorker(boolean declined) {
-    open(
-        (context, input) ->
-            atMostOnceTask(context, input).withTotalTimeout(Duration.ofSeconds(1)).call());
+    open((context, input) ->
+        atMostOnceTask(context, input).withTotalTimeout(Duration.ofSeconds(1)).call());
     if (declined) {
       startOutdatedWorker();
     }
@@ -498,24 +487,21 @@ class TaskAdoptionTest {
   }
 
   private SimulatedRun<String> startSaga(String input, UnaryOperator<Effect<String>> options) {
-    open(
-        (context, _) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () ->
-                          context
-                              .sideEffect("undo", Boolean.class, _ -> events.add("undo"))
-                              .withTimeout(Duration.ofHours(1))
-                              .call());
-                  Effect<String> step =
-                      input.equals("local")
-                          ? context
-                              .sideEffect("render", String.class, _ -> work(input, 60_000))
-                              .withTimeout(Duration.ofHours(1))
-                          : context.task(RENDER, input);
-                  return options.apply(step).call();
-                }));
+    open((context, _) ->
+        context.saga(saga -> {
+          saga.compensateWith(() ->
+              context
+                  .sideEffect("undo", Boolean.class, _ -> events.add("undo"))
+                  .withTimeout(Duration.ofHours(1))
+                  .call());
+          Effect<String> step =
+              input.equals("local")
+                  ? context
+                      .sideEffect("render", String.class, _ -> work(input, 60_000))
+                      .withTimeout(Duration.ofHours(1))
+                  : context.task(RENDER, input);
+          return options.apply(step).call();
+        }));
     startWorker(60_000);
     var run = start(input);
     runForMs(300);

@@ -68,13 +68,11 @@ class TestEffectTest {
   void exceptionsPropagateAndEndTheScope() {
     IOException failure = new IOException("down");
 
-    assertThatThrownBy(
-            () ->
-                TestEffect.of("w")
-                    .run(
-                        () -> {
-                          throw failure;
-                        }))
+    assertThatThrownBy(() ->
+            TestEffect.of("w")
+                .run(() -> {
+                  throw failure;
+                }))
         .isSameAs(failure);
     assertThat(Workflow.isEffect()).isFalse();
   }

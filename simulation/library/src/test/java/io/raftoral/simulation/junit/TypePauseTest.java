@@ -144,9 +144,8 @@ class TypePauseTest {
 
   private void assertCompleted(List<String> ids) {
     assertThat(ids)
-        .allSatisfy(
-            id ->
-                assertThat(cluster.describe(id).summary().status()).isEqualTo(RunStatus.COMPLETED));
+        .allSatisfy(id ->
+            assertThat(cluster.describe(id).summary().status()).isEqualTo(RunStatus.COMPLETED));
   }
 
   @ParameterizedTest
@@ -211,9 +210,8 @@ class TypePauseTest {
 
   @Test
   void anInterruptedAtMostOnceAttemptIsVerifiedDuringAPause() {
-    open(
-        (context, _) ->
-            step(context, Step.AT_MOST_ONCE).withVerify(_ -> Verified.happened("verified")).call());
+    open((context, _) ->
+        step(context, Step.AT_MOST_ONCE).withVerify(_ -> Verified.happened("verified")).call());
     callTime = ofSeconds(20);
     var run = cluster.start(order, "w", "");
     elapse(ofSeconds(1));
@@ -263,19 +261,18 @@ class TypePauseTest {
 
   @Test
   void aHeldRetryShowsItsErrorAndCanBeCompletedOnlyInABackoff() {
-    open(
-        (context, _) ->
-            context
-                .sideEffect(
-                    "charge",
-                    String.class,
-                    effect -> {
-                      var _ = serve(effect);
-                      throw new ConnectException("down");
-                    })
-                .withTimeout(ofSeconds(1))
-                .withRetry(RetryPolicy.exponential(10, ofSeconds(10)))
-                .call());
+    open((context, _) ->
+        context
+            .sideEffect(
+                "charge",
+                String.class,
+                effect -> {
+                  var _ = serve(effect);
+                  throw new ConnectException("down");
+                })
+            .withTimeout(ofSeconds(1))
+            .withRetry(RetryPolicy.exponential(10, ofSeconds(10)))
+            .call());
     var _ = start(1);
     elapse(ofSeconds(1));
     client.pauseType(ORDER);
@@ -402,12 +399,11 @@ class TypePauseTest {
     }
 
     public String run() {
-      return Workflow.saga(
-          saga -> {
-            saga.compensateWith(() -> refund());
-            Workflow.sleep(ofSeconds(10));
-            return Workflow.receive("go", String.class) + Workflow.receive("never", String.class);
-          });
+      return Workflow.saga(saga -> {
+        saga.compensateWith(() -> refund());
+        Workflow.sleep(ofSeconds(10));
+        return Workflow.receive("go", String.class) + Workflow.receive("never", String.class);
+      });
     }
 
     @SideEffect(timeout = "10s")

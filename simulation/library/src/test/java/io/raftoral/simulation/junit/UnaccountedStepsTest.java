@@ -98,11 +98,10 @@ class UnaccountedStepsTest {
                     case "interruptible" -> step(context, "book").withFinishOnCancel(false)::call;
                     default ->
                         () ->
-                            context.saga(
-                                saga -> {
-                                  saga.compensateWith(step(context, "release")::call);
-                                  return book.call();
-                                });
+                            context.saga(saga -> {
+                              saga.compensateWith(step(context, "release")::call);
+                              return book.call();
+                            });
                   };
               Callable<String> timer =
                   () -> {
@@ -124,15 +123,14 @@ class UnaccountedStepsTest {
         warnings(
             3,
             (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(step(context, "undoDebit")::call);
-                      var _ = step(context, "debit").call();
-                      if (undoesCredit) {
-                        saga.compensateWith(step(context, "undoCredit")::call);
-                      }
-                      return step(context, "credit").call();
-                    }));
+                context.saga(saga -> {
+                  saga.compensateWith(step(context, "undoDebit")::call);
+                  var _ = step(context, "debit").call();
+                  if (undoesCredit) {
+                    saga.compensateWith(step(context, "undoCredit")::call);
+                  }
+                  return step(context, "credit").call();
+                }));
 
     assertThat(calls).startsWith("debit", "credit").endsWith("undoDebit");
     assertThat(warnings).hasSize(warns ? 1 : 0).allMatch(each -> each.contains("step credit"));

@@ -258,11 +258,10 @@ record UnhappyPaths(Map<String, Sample> samples, boolean onRelease)
       case ALL_BRANCHES_FAIL ->
           context.any(List.<Callable<String>>of(UnhappyPaths::fail, UnhappyPaths::fail));
       case COMPENSATION_FAILS ->
-          context.saga(
-              saga -> {
-                saga.compensateWith(failing::call);
-                return fail();
-              });
+          context.saga(saga -> {
+            saga.compensateWith(failing::call);
+            return fail();
+          });
       case COMPUTE_FAILS -> context.compute("value", String.class, UnhappyPaths::fail);
       case CONTINUE_IN_BRANCH ->
           context.all(List.<Callable<String>>of(() -> context.continueAsNew("")));

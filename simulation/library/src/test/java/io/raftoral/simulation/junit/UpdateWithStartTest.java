@@ -82,16 +82,14 @@ class UpdateWithStartTest {
     // The steps include those of the cart that the requests start.
     cluster
         .everyStepOf(Cart::run, "bystander", "bob")
-        .withRequests(
-            _ -> {
-              assertThat(add("first", 2)).isEqualTo(2);
-              assertThat(add("second", 3)).isEqualTo(5);
-            })
-        .withCheck(
-            _ -> {
-              cluster.advance(Duration.ofMinutes(1));
-              assertThat(cluster.describe("cart").result()).isEqualTo("\"ann5\"");
-            })
+        .withRequests(_ -> {
+          assertThat(add("first", 2)).isEqualTo(2);
+          assertThat(add("second", 3)).isEqualTo(5);
+        })
+        .withCheck(_ -> {
+          cluster.advance(Duration.ofMinutes(1));
+          assertThat(cluster.describe("cart").result()).isEqualTo("\"ann5\"");
+        })
         .survives(Disaster.LEADER_CRASH);
   }
 
@@ -121,12 +119,11 @@ class UpdateWithStartTest {
     assertThatThrownBy(
             () -> cluster.client().startAndUpdate(Cart::run, "cart", "bob", Cart::add, 1))
         .hasMessageContaining("with another input");
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .client()
-                    .with(StartOptions.DEFAULT.withRequestId("first"))
-                    .startAndUpdate(Cart::run, "cart", "ann", Cart::size))
+    assertThatThrownBy(() ->
+            cluster
+                .client()
+                .with(StartOptions.DEFAULT.withRequestId("first"))
+                .startAndUpdate(Cart::run, "cart", "ann", Cart::size))
         .hasMessageContaining("already used for a different request");
     assertThatThrownBy(() -> add(StartOptions.DEFAULT.withSignal("s", 1), 1))
         .isInstanceOf(ConfigurationException.class);

@@ -169,12 +169,11 @@ class UserErrorsTest {
   void aSideEffectMayCallTheClusterBack() {
     assertThat(
             run(
-                effect(
-                    () -> {
-                      var other = client().start(OTHER, "other", "a");
-                      other.signal("more", "b");
-                      return other.result();
-                    })))
+                effect(() -> {
+                  var other = client().start(OTHER, "other", "a");
+                  other.signal("more", "b");
+                  return other.result();
+                })))
         .isEqualTo("ab");
   }
 
@@ -189,13 +188,11 @@ class UserErrorsTest {
 
   @Test
   void anotherThreadMayNotCallTheCluster() {
-    assertThatThrownBy(
-            () ->
-                run(
-                    effect(
-                        () ->
-                            CompletableFuture.supplyAsync(() -> client().start(OTHER, "other", ""))
-                                .join())))
+    assertThatThrownBy(() ->
+            run(
+                effect(() ->
+                    CompletableFuture.supplyAsync(() -> client().start(OTHER, "other", ""))
+                        .join())))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("uses the simulated cluster at ")
         .hasMessageContaining("(UserErrorsTest.java:");
@@ -308,11 +305,8 @@ class UserErrorsTest {
   @Test
   void aFaultAtEveryStepReportsDifferentEffectArguments() {
     VirtualCluster cluster = VirtualCluster.of(3).register(Payout.class).open();
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .everyStepOf(Payout::run, "crash-replay", "a")
-                    .survives(Disaster.LEADER_CRASH))
+    assertThatThrownBy(() ->
+            cluster.everyStepOf(Payout::run, "crash-replay", "a").survives(Disaster.LEADER_CRASH))
         .hasMessageContaining("argument what of @SideEffect Payout.pay");
   }
 }

@@ -100,11 +100,9 @@ class ValueClassChangesTest {
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3)
             .register(type)
-            .worker(
-                worker ->
-                    worker.handle(
-                        TaskType.of("check", String.class, Ok.class),
-                        (input, effect) -> new Ok(true)))
+            .worker(worker ->
+                worker.handle(
+                    TaskType.of("check", String.class, Ok.class), (input, effect) -> new Ok(true)))
             .build()
             .open()) {
       return cluster.start(type, "a", "").result();

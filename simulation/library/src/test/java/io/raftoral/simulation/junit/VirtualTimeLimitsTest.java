@@ -53,10 +53,9 @@ class VirtualTimeLimitsTest {
       VirtualCluster.of(3)
           .register(Sleeper.class)
           .startingAt(start)
-          .run(
-              cluster ->
-                  assertThat(Instant.parse(cluster.start(Sleeper::run, "run").result()))
-                      .isBetween(start.plusSeconds(86_400), start.plusSeconds(86_410)));
+          .run(cluster ->
+              assertThat(Instant.parse(cluster.start(Sleeper::run, "run").result()))
+                  .isBetween(start.plusSeconds(86_400), start.plusSeconds(86_410)));
     }
     VirtualCluster.of(1)
         .run(cluster -> assertThat(cluster.now().toString()).startsWith("2026-01-01"));
@@ -66,15 +65,14 @@ class VirtualTimeLimitsTest {
   void aWaitEndsAtItsTimeoutWithoutAQuorum() {
     VirtualCluster.of(3)
         .register(Sleeper.class)
-        .run(
-            cluster -> {
-              var run = cluster.start(Sleeper::run, "run");
-              cluster.nodes().forEach(cluster::kill);
-              Instant before = cluster.now();
-              assertThatThrownBy(() -> run.result(Duration.ofSeconds(5)))
-                  .isInstanceOf(StillRunningException.class);
-              assertThat(cluster.now()).isBetween(before.plusSeconds(5), before.plusSeconds(6));
-            });
+        .run(cluster -> {
+          var run = cluster.start(Sleeper::run, "run");
+          cluster.nodes().forEach(cluster::kill);
+          Instant before = cluster.now();
+          assertThatThrownBy(() -> run.result(Duration.ofSeconds(5)))
+              .isInstanceOf(StillRunningException.class);
+          assertThat(cluster.now()).isBetween(before.plusSeconds(5), before.plusSeconds(6));
+        });
   }
 
   @Test
@@ -97,14 +95,13 @@ class VirtualTimeLimitsTest {
     VirtualCluster.of(1)
         .register(Sleeper.class)
         .queue("one", QueueLimits.atMost(1).withWaiting(1))
-        .run(
-            cluster -> {
-              RaftoralClient client = cluster.client().with(StartOptions.DEFAULT.withQueue("one"));
-              cluster.client().queues().pause("one");
-              client.start(Sleeper::run, "waiting");
-              assertThatThrownBy(() -> client.start(Sleeper::run, "refused"))
-                  .isInstanceOf(RefusedException.class)
-                  .hasMessageContaining("one");
-            });
+        .run(cluster -> {
+          RaftoralClient client = cluster.client().with(StartOptions.DEFAULT.withQueue("one"));
+          cluster.client().queues().pause("one");
+          client.start(Sleeper::run, "waiting");
+          assertThatThrownBy(() -> client.start(Sleeper::run, "refused"))
+              .isInstanceOf(RefusedException.class)
+              .hasMessageContaining("one");
+        });
   }
 }

@@ -120,11 +120,10 @@ class WatchedWorkflowTest {
     var run = start("a a sleep b/note/c sleep/d");
     List<Change<String>> changes = new ArrayList<>();
     run.watch("status", String.class, "")
-        .forEach(
-            change -> {
-              changes.add(change);
-              cluster.restart(cluster.killLeader());
-            });
+        .forEach(change -> {
+          changes.add(change);
+          cluster.restart(cluster.killLeader());
+        });
     List<String> all = List.of("a", "a", "b", "c", "d");
     assertThat(changes).map(Change::value).isEqualTo(all);
     for (int i = 0; i < all.size(); i++) {

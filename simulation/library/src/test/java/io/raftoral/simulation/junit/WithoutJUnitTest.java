@@ -15,11 +15,8 @@ class WithoutJUnitTest {
   /** Returns this test's class path without JUnit and the test classes. */
   private static String classPath() {
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-        .filter(
-            entry ->
-                !entry.contains("junit")
-                    && !entry.contains("jqwik")
-                    && !entry.contains("test-classes"))
+        .filter(entry ->
+            !entry.contains("junit") && !entry.contains("jqwik") && !entry.contains("test-classes"))
         .collect(Collectors.joining(File.pathSeparator));
   }
 

@@ -162,23 +162,20 @@ class WorkflowMessagesTest {
     cluster
         .everyStepOf(sender, "sender", "")
         .withRequests(client -> client.start(collector, "other", ""))
-        .withCheck(
-            _ -> {
-              assertThat(cluster.describe("other").summary().status())
-                  .isEqualTo(RunStatus.CANCELLED);
-              assertThat(cluster.describe("other").failureMessage()).isEqualTo("superseded");
-            })
+        .withCheck(_ -> {
+          assertThat(cluster.describe("other").summary().status()).isEqualTo(RunStatus.CANCELLED);
+          assertThat(cluster.describe("other").failureMessage()).isEqualTo("superseded");
+        })
         .survives(Disaster.LEADER_CRASH);
   }
 
   @Test
   void signalsFollowATargetThatContinuesAsNew() {
     SimulatedRun<String> target = cluster.start(collector, "other", "");
-    run(
-        (context, _) -> {
-          List.of("a", "b", "c", ".").forEach(text -> context.signal("other", "add", text));
-          return "";
-        });
+    run((context, _) -> {
+      List.of("a", "b", "c", ".").forEach(text -> context.signal("other", "add", text));
+      return "";
+    });
     assertThat(target.result()).isEqualTo("abc");
     assertThat(
             cluster
@@ -191,27 +188,25 @@ class WorkflowMessagesTest {
   @Test
   void handlerSignalsItsOwnRun() {
     assertThat(
-            run(
-                (context, _) -> {
-                  context.onSignal(
-                      "first",
-                      String.class,
-                      (String text) -> context.signal("sender", "second", text + "!"));
-                  context.signal("sender", "first", "hello");
-                  return context.receive("second", String.class);
-                }))
+            run((context, _) -> {
+              context.onSignal(
+                  "first",
+                  String.class,
+                  (String text) -> context.signal("sender", "second", text + "!"));
+              context.signal("sender", "first", "hello");
+              return context.receive("second", String.class);
+            }))
         .isEqualTo("hello!");
   }
 
   @Test
   void restartDoesNotResendSignalsThatItKeeps() {
     SimulatedRun<String> target = cluster.start(collector, "other", "");
-    run(
-        (context, _) -> {
-          context.signal("other", "add", "a");
-          context.signal("other", "add", "b");
-          return "";
-        });
+    run((context, _) -> {
+      context.signal("other", "add", "a");
+      context.signal("other", "add", "b");
+      return "";
+    });
     cluster.client().restart("sender", 1);
     cluster.advance(Duration.ofSeconds(5));
     target.signal("add", ".");
@@ -221,24 +216,22 @@ class WorkflowMessagesTest {
   @Test
   void signalToAnUnknownWorkflowThrows() {
     assertThat(
-            run(
-                (context, _) -> {
-                  context.signal("typo", "add", "a");
-                  return "sent";
-                }))
+            run((context, _) -> {
+              context.signal("typo", "add", "a");
+              return "sent";
+            }))
         .isEqualTo("UNKNOWN_WORKFLOW");
   }
 
   @Test
   void signalToAFinishedRunThrows() {
     assertThat(
-            run(
-                (context, _) -> {
-                  ChildWorkflow<String> child = context.startChild(collector, "child", "");
-                  child.signal("add", ".");
-                  child.signal("add", child.result());
-                  return "sent";
-                }))
+            run((context, _) -> {
+              ChildWorkflow<String> child = context.startChild(collector, "child", "");
+              child.signal("add", ".");
+              child.signal("add", child.result());
+              return "sent";
+            }))
         .isEqualTo("RUN_ENDED");
   }
 
@@ -246,11 +239,10 @@ class WorkflowMessagesTest {
   void valueThatTheTargetCannotReadThrows() {
     var _ = cluster.start(Player::run, "other", "nobody");
     assertThat(
-            run(
-                (context, _) -> {
-                  context.signal("other", "add", List.of(1));
-                  return "sent";
-                }))
+            run((context, _) -> {
+              context.signal("other", "add", List.of(1));
+              return "sent";
+            }))
         .isEqualTo("BAD_REQUEST");
   }
 
@@ -258,11 +250,10 @@ class WorkflowMessagesTest {
   void childHandleDoesNotCancelAnUnrelatedRunWithTheSameId() {
     SimulatedRun<String> other = cluster.start(collector, "other", "");
     assertThat(
-            run(
-                (context, _) -> {
-                  context.startChild(collector, "other", "").cancel("stop");
-                  return "sent";
-                }))
+            run((context, _) -> {
+              context.startChild(collector, "other", "").cancel("stop");
+              return "sent";
+            }))
         .isEqualTo("ID_IN_USE");
     other.signal("add", ".");
     assertThat(other.result()).isEmpty();

@@ -243,20 +243,19 @@ public final class Bank {
     calls.add(call);
     SimulatedCall remote = SimulatedCall.taking(Duration.ofMillis(call.fault.latencyMs));
     return (call.fault == Fault.LOST_REPLY ? remote.withLostReply() : remote)
-        .call(
-            () -> {
-              if (call.fault == Fault.DOWN) {
-                call.result = Result.REFUSED;
-                throw new Down("the bank is down");
-              }
-              if (call.fault == Fault.UNREACHABLE) {
-                call.result = Result.REFUSED;
-                throw new UncheckedIOException(new ConnectException("Connection refused"));
-              }
-              call.result = Result.PROCESSED;
-              work.accept(call);
-              return item;
-            });
+        .call(() -> {
+          if (call.fault == Fault.DOWN) {
+            call.result = Result.REFUSED;
+            throw new Down("the bank is down");
+          }
+          if (call.fault == Fault.UNREACHABLE) {
+            call.result = Result.REFUSED;
+            throw new UncheckedIOException(new ConnectException("Connection refused"));
+          }
+          call.result = Result.PROCESSED;
+          work.accept(call);
+          return item;
+        });
   }
 
   private Fault currentFault(Endpoint endpoint) {

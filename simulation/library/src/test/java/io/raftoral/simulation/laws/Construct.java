@@ -37,14 +37,16 @@ public enum Construct {
       try {
         Workflow.find(Generated.class, "main").signal(Generated::message, message#);
         note = "sent " + message#;
-      } catch (RefusedException e#) { note = "refused " + message#; }"""),
+      } catch (RefusedException e#) { note = "refused " + message#; }\
+      """),
   CONTINUE(
       2,
       """
       if (input.equals("run0") && !root.startsWith("update")) {
         note = "continuing " + @;
         Workflow.continueAsNew("run1" + deposits + "+" + root);
-      }"""),
+      }\
+      """),
 
   LOOP(5, "for (int i# : new int[] {0, 1}) {\n$0}", "iteration"),
   UNLESS_STOPPED(1, "if (!stop) {\n$0}", "body"),
@@ -57,7 +59,8 @@ public enum Construct {
       $0} catch (Exception e#) {
         if (!Workflow.isStepFailure(e#)) throw e#;
         caught(@, e#);
-      $1}""",
+      $1}\
+      """,
       "body",
       "catch"),
   FINALLY(4, "try {\n$0} finally { BEGIN_SHIELD\n$1END_SHIELD }", "body", "cleanup"),
@@ -71,7 +74,8 @@ public enum Construct {
         note = "registered " + @;
       $0  return 0;
       });
-      note = "succeeded " + @;""",
+      note = "succeeded " + @;\
+      """,
       "body",
       "undo"),
   ALL(3, fork("all"), "branch", "branch"),
@@ -97,7 +101,8 @@ public enum Construct {
       """
       try {
         try { fail(@, state()); } catch (SideEffectFailedException e#) { caught(@, e#); }
-      } catch (Declined e#) { threw(@, e#); note = "unmatched " + @; }""");
+      } catch (Declined e#) { threw(@, e#); note = "unmatched " + @; }\
+      """);
 
   final int weight;
   final String source;
@@ -136,7 +141,8 @@ public enum Construct {
         }, () -> {
         $1  note = "finished " + @ + " 1branch";
           return 1;
-        }));"""
+        }));\
+        """
             .formatted(method));
   }
 
@@ -155,7 +161,8 @@ public enum Construct {
         note = "starting " + @ + " " + id#;
         var child# = Workflow.startChild(Generated::run, id#, "child#-" + input);
         note = "started " + @ + " " + id#;
-        %s;"""
+        %s;\
+        """
             .formatted(id, use));
   }
 }

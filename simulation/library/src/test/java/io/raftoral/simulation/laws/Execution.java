@@ -318,15 +318,14 @@ final class Execution {
   /** Returns what a user can observe, apart from repeated executions and added steps. */
   String outcome() {
     return runs.stream()
-            .map(
-                run ->
-                    run.id()
-                        + " "
-                        + run.status()
-                        + " "
-                        + run.description.result()
-                        + " "
-                        + run.description.failureType())
+            .map(run ->
+                run.id()
+                    + " "
+                    + run.status()
+                    + " "
+                    + run.description.result()
+                    + " "
+                    + run.description.failureType())
             .sorted()
             .toList()
         + " "

@@ -199,14 +199,13 @@ final class Explorer {
       executions++;
       restarts += execution.restartedRun == 0 ? 0 : 1;
       Laws.check(program, execution, baseline)
-          .forEach(
-              (rule, detail) -> {
-                Violation known = violations.get(rule);
-                if (known == null || known.events.size() > execution.events.size()) {
-                  violations.put(
-                      rule, new Violation(rule, detail, execution.events, execution.toString()));
-                }
-              });
+          .forEach((rule, detail) -> {
+            Violation known = violations.get(rule);
+            if (known == null || known.events.size() > execution.events.size()) {
+              violations.put(
+                  rule, new Violation(rule, detail, execution.events, execution.toString()));
+            }
+          });
     }
   }
 

@@ -118,11 +118,10 @@ final class Laws {
       boolean isReported =
           source.reports().count("compensation-incomplete") > 0
               && source.notes("caught").stream()
-                  .anyMatch(
-                      note ->
-                          note.tag().endsWith("/1undo")
-                              && isThrownByOwnCode(source, note)
-                              && isWithin(tag, note.tag().replaceFirst("1undo$", "0body")));
+                  .anyMatch(note ->
+                      note.tag().endsWith("/1undo")
+                          && isThrownByOwnCode(source, note)
+                          && isWithin(tag, note.tag().replaceFirst("1undo$", "0body")));
       require(
           isReported
               || isCleanup(tag)
@@ -320,10 +319,9 @@ final class Laws {
         losers.putIfAbsent(note.tag(), note.tag() + other);
       } else if (note.kind().equals("succeeded")
           && losers.values().stream()
-              .anyMatch(
-                  loser ->
-                      isWithin(note.tag(), loser)
-                          && !isCleanup(note.tag().substring(loser.length())))) {
+              .anyMatch(loser ->
+                  isWithin(note.tag(), loser)
+                      && !isCleanup(note.tag().substring(loser.length())))) {
         require(false, Rule.LOSING_SAGA_IS_REFUNDED, note);
       }
     }
@@ -378,9 +376,8 @@ final class Laws {
     }
     return isWithin(note.detail(), note.tag())
         || run.notes("starting").stream()
-            .anyMatch(
-                child ->
-                    isWithin(child.tag(), note.tag()) && note.detail().contains(child.detail()));
+            .anyMatch(child ->
+                isWithin(child.tag(), note.tag()) && note.detail().contains(child.detail()));
   }
 
   private void checkUpdates() {

@@ -121,9 +121,8 @@ class LawsTest {
             Stream.of(Workflow.class.getMethods())
                 .filter(method -> Modifier.isStatic(method.getModifiers()))
                 .map(Method::getName)
-                .filter(
-                    name ->
-                        !Pattern.compile("Workflow(\\.|::)" + name + "\\b").matcher(source).find()))
+                .filter(name ->
+                    !Pattern.compile("Workflow(\\.|::)" + name + "\\b").matcher(source).find()))
         .as("operations that need a Construct")
         .isSubsetOf(ACCESSORS);
   }

@@ -162,10 +162,9 @@ final class OutageExecution {
     }
     for (RunSummary run : open) {
       client.describe(run.workflowId()).activities().stream()
-          .filter(
-              each ->
-                  each.kind().equals("retry")
-                      && (each.until() == null || scenario.operator() != Operator.RESTARTS))
+          .filter(each ->
+              each.kind().equals("retry")
+                  && (each.until() == null || scenario.operator() != Operator.RESTARTS))
           .findFirst()
           .ifPresent(wait -> decide(run, wait));
     }
@@ -177,9 +176,8 @@ final class OutageExecution {
     boolean givesUp = scenario.operator() == Operator.GIVES_UP_ONCE && decidedWaits.isEmpty();
     List<Bank.Call> calls =
         bank.calls.stream()
-            .filter(
-                call ->
-                    call.effect.workflowId().equals(id) && call.effect.effect().equals(wait.name()))
+            .filter(call ->
+                call.effect.workflowId().equals(id) && call.effect.effect().equals(wait.name()))
             .toList();
     long decidedMs = nowMs();
     log((givesUp ? "fail " : "retry ") + wait.name() + " of " + id);
@@ -294,12 +292,11 @@ final class OutageExecution {
   private void readRuns() {
     runs =
         client.stream(RunFilter.ALL)
-            .map(
-                run ->
-                    new Run(
-                        run,
-                        client.history(run.workflowId(), run.run()).toList(),
-                        client.warnings(run.workflowId(), run.run())))
+            .map(run ->
+                new Run(
+                    run,
+                    client.history(run.workflowId(), run.run()).toList(),
+                    client.warnings(run.workflowId(), run.run())))
             .toList();
   }
 

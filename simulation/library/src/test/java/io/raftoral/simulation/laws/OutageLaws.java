@@ -44,11 +44,9 @@ final class OutageLaws {
     for (Run run : execution.runs) {
       boolean returnedInTime =
           run.journal().stream()
-              .anyMatch(
-                  entry ->
-                      entry.value().equals("\"returned main\"")
-                          && entry.time().toEpochMilli() - execution.startMs + RACE_MS
-                              < deadlineMs);
+              .anyMatch(entry ->
+                  entry.value().equals("\"returned main\"")
+                      && entry.time().toEpochMilli() - execution.startMs + RACE_MS < deadlineMs);
       require(
           !returnedInTime || run.summary().status() != RunStatus.TIMED_OUT,
           OutageRule.RETURNED_RUN_DOES_NOT_TIME_OUT,
@@ -117,9 +115,8 @@ final class OutageLaws {
     } else {
       long expired =
           bank.calls(Endpoint.CHARGE, item).stream()
-              .filter(
-                  call ->
-                      call.keyExpired && isReported(RunWarning.OPERATION_KEY, call.effect.effect()))
+              .filter(call ->
+                  call.keyExpired && isReported(RunWarning.OPERATION_KEY, call.effect.effect()))
               .count();
       require(balance <= price + expired, OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE, item);
       require(balance >= price || !noted("paid " + item), OutageRule.PAID_ITEM_IS_CHARGED, item);
@@ -216,10 +213,9 @@ final class OutageLaws {
   private boolean isLatest(Run run) {
     return execution.runs.stream()
         .map(Run::summary)
-        .noneMatch(
-            other ->
-                other.workflowId().equals(run.summary().workflowId())
-                    && other.run() > run.summary().run());
+        .noneMatch(other ->
+            other.workflowId().equals(run.summary().workflowId())
+                && other.run() > run.summary().run());
   }
 
   private void require(boolean holds, OutageRule rule, Object detail) {

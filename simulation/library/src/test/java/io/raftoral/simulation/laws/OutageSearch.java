@@ -37,16 +37,15 @@ record OutageSearch(Path directory, Predicate<String> focus) {
   Stream<Violation> violations(Stream<Long> seeds) {
     return seeds
         .gather(Gatherers.windowFixed(BATCH_SIZE))
-        .flatMap(
-            batch -> {
-              List<Class<?>> classes =
-                  Builds.compile(
-                      batch.stream().map(PaymentProgram::of).map(PaymentSource::render).toList(),
-                      directory);
-              return IntStream.range(0, batch.size())
-                  .boxed()
-                  .flatMap(i -> explore(batch.get(i), classes.get(i)).stream());
-            });
+        .flatMap(batch -> {
+          List<Class<?>> classes =
+              Builds.compile(
+                  batch.stream().map(PaymentProgram::of).map(PaymentSource::render).toList(),
+                  directory);
+          return IntStream.range(0, batch.size())
+              .boxed()
+              .flatMap(i -> explore(batch.get(i), classes.get(i)).stream());
+        });
   }
 
   boolean isInFocus(long seed) {
@@ -67,12 +66,11 @@ record OutageSearch(Path directory, Predicate<String> focus) {
     Function<OutageScenario, List<Bank.Call>> execute =
         scenario -> {
           OutageExecution execution = new OutageExecution(program, type, bank, scenario).run();
-          execution.violations.forEach(
-              (rule, detail) -> {
-                if (found.stream().noneMatch(known -> known.rule == rule)) {
-                  found.add(new Violation(seed, rule, detail + "\n" + execution));
-                }
-              });
+          execution.violations.forEach((rule, detail) -> {
+            if (found.stream().noneMatch(known -> known.rule == rule)) {
+              found.add(new Violation(seed, rule, detail + "\n" + execution));
+            }
+          });
           return List.copyOf(bank.calls);
         };
     IntStream.range(0, INCIDENT_SETS)

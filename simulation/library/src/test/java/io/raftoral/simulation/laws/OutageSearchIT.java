@@ -18,11 +18,10 @@ class OutageSearchIT {
     List<String> failures = new ArrayList<>();
     new OutageSearch(directory)
         .violations(Programs.seeds("1..25").stream())
-        .forEach(
-            violation -> {
-              System.out.println(violation);
-              failures.add(violation.seed() + " " + violation.rule());
-            });
+        .forEach(violation -> {
+          System.out.println(violation);
+          failures.add(violation.seed() + " " + violation.rule());
+        });
     assertThat(failures).isEmpty();
   }
 }

@@ -162,13 +162,12 @@ public enum PlantedOutageBug {
     planted = bug;
     return search
         .violations(LongStream.rangeClosed(1, SEEDS).filter(search::isInFocus).boxed())
-        .filter(
-            violation -> {
-              planted = "";
-              boolean passes = search.violations(Stream.of(violation.seed())).findAny().isEmpty();
-              planted = bug;
-              return passes;
-            })
+        .filter(violation -> {
+          planted = "";
+          boolean passes = search.violations(Stream.of(violation.seed())).findAny().isEmpty();
+          planted = bug;
+          return passes;
+        })
         .findFirst()
         .map(Violation::toString)
         .orElse("");

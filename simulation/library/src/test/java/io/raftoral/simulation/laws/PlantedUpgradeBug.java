@@ -85,12 +85,11 @@ public enum PlantedUpgradeBug {
     return new UpgradeSearch(directory, upgraded -> forced = upgraded ? bug.rule : null)
         .violations(LongStream.rangeClosed(1, SEEDS).filter(bug::isInFocus).boxed())
         .filter(violation -> violation.law() == bug.law)
-        .filter(
-            violation ->
-                new UpgradeSearch(directory)
-                    .violations(Stream.of(violation.seed()))
-                    .findAny()
-                    .isEmpty())
+        .filter(violation ->
+            new UpgradeSearch(directory)
+                .violations(Stream.of(violation.seed()))
+                .findAny()
+                .isEmpty())
         .findFirst()
         .map(Violation::toString)
         .orElse("");

@@ -74,10 +74,9 @@ public record Program(
 
   private static Stream<Construct> constructs(List<Statement> block) {
     return block.stream()
-        .flatMap(
-            each ->
-                Stream.concat(
-                    Stream.of(each.construct), each.blocks.stream().flatMap(Program::constructs)));
+        .flatMap(each ->
+            Stream.concat(
+                Stream.of(each.construct), each.blocks.stream().flatMap(Program::constructs)));
   }
 
   boolean has(Predicate<Construct> test) {
@@ -95,12 +94,10 @@ public record Program(
 
   private static boolean awaitsInCleanup(List<Statement> block) {
     return block.stream()
-        .anyMatch(
-            each ->
-                each.blocks.stream().anyMatch(Program::awaitsInCleanup)
-                    || ((each.construct == Construct.SAGA || each.construct == Construct.FINALLY)
-                        && constructs(each.blocks.getLast())
-                            .anyMatch(Construct.AWAIT_FLAG::equals)));
+        .anyMatch(each ->
+            each.blocks.stream().anyMatch(Program::awaitsInCleanup)
+                || ((each.construct == Construct.SAGA || each.construct == Construct.FINALLY)
+                    && constructs(each.blocks.getLast()).anyMatch(Construct.AWAIT_FLAG::equals)));
   }
 
   /** Whether a delay of a few seconds can change the order of the program's steps. */

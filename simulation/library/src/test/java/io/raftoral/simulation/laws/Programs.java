@@ -82,11 +82,10 @@ public final class Programs {
     return Program.parse(
         Pattern.compile("\\b(CALL|CONTINUE)\\b")
             .matcher(text)
-            .replaceAll(
-                match ->
-                    match.group().equals("CALL") && random.nextInt(5) == 0
-                        ? "RACE{%s}{%s}".formatted(mayCleanUp(random), mayCleanUp(random))
-                        : mayCleanUp(random)));
+            .replaceAll(match ->
+                match.group().equals("CALL") && random.nextInt(5) == 0
+                    ? "RACE{%s}{%s}".formatted(mayCleanUp(random), mayCleanUp(random))
+                    : mayCleanUp(random)));
   }
 
   private static List<Statement> mayContinue(List<Statement> block, Random random) {
@@ -146,10 +145,9 @@ public final class Programs {
       return Arbitraries.just(List.of());
     }
     return between(1, size)
-        .flatMap(
-            first ->
-                Combinators.combine(statements(first, grammar), blocks(size - first, grammar))
-                    .as((head, tail) -> Stream.concat(Stream.of(head), tail.stream()).toList()));
+        .flatMap(first ->
+            Combinators.combine(statements(first, grammar), blocks(size - first, grammar))
+                .as((head, tail) -> Stream.concat(Stream.of(head), tail.stream()).toList()));
   }
 
   private static Arbitrary<Statement> statements(int size, Set<Construct> grammar) {
@@ -159,10 +157,9 @@ public final class Programs {
                 .filter(construct -> construct.roles.isEmpty() == (size == 1))
                 .map(construct -> Tuple.of(construct.weight, construct))
                 .toList())
-        .flatMap(
-            construct ->
-                nestedBlocks(construct, size - 1, grammar)
-                    .map(blocks -> new Statement(construct, blocks)));
+        .flatMap(construct ->
+            nestedBlocks(construct, size - 1, grammar)
+                .map(blocks -> new Statement(construct, blocks)));
   }
 
   private static Arbitrary<List<List<Statement>>> nestedBlocks(
@@ -174,10 +171,9 @@ public final class Programs {
       case 1 -> blocks(size, nested).map(List::of);
       default ->
           between(1, size)
-              .flatMap(
-                  first ->
-                      Combinators.combine(blocks(first, nested), blocks(size - first, nested))
-                          .as(List::of));
+              .flatMap(first ->
+                  Combinators.combine(blocks(first, nested), blocks(size - first, nested))
+                      .as(List::of));
     };
   }
 

@@ -107,11 +107,10 @@ class RealThreadsIT {
             .map(seed -> CompletableFuture.runAsync(() -> use(client, seed), users))
             .toList()
             .forEach(CompletableFuture::join);
-        eventually(
-            () ->
-                assertThat(client.stream(RunFilter.ALL).filter(run -> !run.status().ended()))
-                    .as("stuck runs")
-                    .isEmpty());
+        eventually(() ->
+            assertThat(client.stream(RunFilter.ALL).filter(run -> !run.status().ended()))
+                .as("stuck runs")
+                .isEmpty());
       }
       assertCorrect(client);
       eventually(() -> assertNothingRemains(client));
@@ -143,20 +142,19 @@ class RealThreadsIT {
   private void startNodes(List<WorkflowType<?, ?>> types, Owners owners, Path directory) {
     Map<String, String> peers = new TreeMap<>();
     FreePorts.find(3).forEach(port -> peers.put("n" + port, "127.0.0.1:" + port));
-    peers.forEach(
-        (name, address) -> {
-          NodeBuilder node =
-              Raftoral.node(name)
-                  .listen(address)
-                  .peers(peers)
-                  .dataDir(directory.resolve(name))
-                  .owners(owners)
-                  .clientTimeout(HANG)
-                  .valueCodec(new SlowCodec())
-                  .interceptor(new ContextTracker());
-          types.forEach(node::register);
-          nodes.add(node.start());
-        });
+    peers.forEach((name, address) -> {
+      NodeBuilder node =
+          Raftoral.node(name)
+              .listen(address)
+              .peers(peers)
+              .dataDir(directory.resolve(name))
+              .owners(owners)
+              .clientTimeout(HANG)
+              .valueCodec(new SlowCodec())
+              .interceptor(new ContextTracker());
+      types.forEach(node::register);
+      nodes.add(node.start());
+    });
   }
 
   private static void use(RaftoralClient client, long seed) {

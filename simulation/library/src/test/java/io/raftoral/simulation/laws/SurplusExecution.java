@@ -107,12 +107,11 @@ final class SurplusExecution {
     }
     runs =
         client.stream(RunFilter.ALL)
-            .map(
-                run ->
-                    new Run(
-                        run,
-                        client.history(run.workflowId(), run.run()).toList(),
-                        client.warnings(run.workflowId(), run.run())))
+            .map(run ->
+                new Run(
+                    run,
+                    client.history(run.workflowId(), run.run()).toList(),
+                    client.warnings(run.workflowId(), run.run())))
             .toList();
     cluster.close();
     if (!open.isEmpty()) {

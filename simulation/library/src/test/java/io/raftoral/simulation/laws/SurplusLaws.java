@@ -189,11 +189,10 @@ final class SurplusLaws {
   private boolean isSibling(Statement pay) {
     Moment end = note("ended", pay);
     return stops(pay).stream()
-        .anyMatch(
-            stop ->
-                stop.cause == Cause.FAILED_ALL
-                    && stop.moment.run == end.run
-                    && stop.moment.surelyPrecedes(end));
+        .anyMatch(stop ->
+            stop.cause == Cause.FAILED_ALL
+                && stop.moment.run == end.run
+                && stop.moment.surelyPrecedes(end));
   }
 
   /** The exemptions of steps outside sagas that have succeeded while they were being stopped. */
@@ -210,10 +209,9 @@ final class SurplusLaws {
     boolean hasEndedLikeTermination = !has("ended", main) && !isInChild(pay);
     boolean hasCleanup =
         notes.entrySet().stream()
-            .anyMatch(
-                each ->
-                    each.getKey().startsWith("cleaning")
-                        && !each.getValue().surelyPrecedes(stop.moment));
+            .anyMatch(each ->
+                each.getKey().startsWith("cleaning")
+                    && !each.getValue().surelyPrecedes(stop.moment));
     boolean wasCutOffInBranch =
         blocks(pay).stream()
             .anyMatch(block -> block.owner.kind().forks() && !has("ended", block.owner));
@@ -229,27 +227,21 @@ final class SurplusLaws {
             .tree()
             .filter(each -> each.kind() == Kind.CLEANUP && sagaOf(each).equals(child))
             .filter(each -> precedes("returned", pay, "cleaning", each))
-            .anyMatch(
-                cleanup ->
-                    cleanup
-                        .tree()
-                        .anyMatch(each -> precedes("cancelled", each, "cleaning", cleanup)));
+            .anyMatch(cleanup ->
+                cleanup.tree().anyMatch(each -> precedes("cancelled", each, "cleaning", cleanup)));
   }
 
   /** Whether a compensation that may have no step of its own could be meant for a payment. */
   private boolean hasUnclearCover(Statement pay) {
     return withAncestors(pay)
         .filter(unit -> !has("registered", unit))
-        .anyMatch(
-            unit ->
-                neighbours(unit)
-                    .filter(other -> has("compensated", other))
-                    .anyMatch(
-                        other ->
-                            other.kind() == Kind.SAGA
-                                || isHarmlessChildBefore(other, unit)
-                                || !has("returned", other)
-                                    && !precedes("ended", other, "began", unit)));
+        .anyMatch(unit ->
+            neighbours(unit)
+                .filter(other -> has("compensated", other))
+                .anyMatch(other ->
+                    other.kind() == Kind.SAGA
+                        || isHarmlessChildBefore(other, unit)
+                        || !has("returned", other) && !precedes("ended", other, "began", unit)));
   }
 
   /** The code looks like that of a child that only reads, followed by a compensated unit. */
@@ -359,11 +351,10 @@ final class SurplusLaws {
     // No owner knows what its predecessor has sent.
     boolean hasCrashed =
         execution.occurrences.stream()
-            .anyMatch(
-                each ->
-                    CRASHES.contains(each.event())
-                        && each.untilMs() + RACE_MS >= beganMs
-                        && each.fromMs() <= endedMs + RACE_MS);
+            .anyMatch(each ->
+                CRASHES.contains(each.event())
+                    && each.untilMs() + RACE_MS >= beganMs
+                    && each.fromMs() <= endedMs + RACE_MS);
     // An interrupted at-most-once step throws that its outcome is unknown, not the cancellation.
     boolean wasStopped =
         has("cancelled", pay)
@@ -398,15 +389,12 @@ final class SurplusLaws {
   private boolean hasUncoveredNeighbour(Statement covered) {
     return withAncestors(covered)
         .filter(unit -> has("registered", unit))
-        .anyMatch(
-            unit ->
-                neighbours(unit)
-                    .filter(other -> other.kind() != Kind.SAGA)
-                    .filter(other -> has("began", other) && !has("registered", other))
-                    .anyMatch(
-                        other ->
-                            unit.cover() == Cover.AFTER
-                                || !precedes("ended", unit, "began", other)));
+        .anyMatch(unit ->
+            neighbours(unit)
+                .filter(other -> other.kind() != Kind.SAGA)
+                .filter(other -> has("began", other) && !has("registered", other))
+                .anyMatch(other ->
+                    unit.cover() == Cover.AFTER || !precedes("ended", unit, "began", other)));
   }
 
   // What both laws need.
@@ -480,10 +468,9 @@ final class SurplusLaws {
     boolean isInSaga =
         statements.values().stream()
             .filter(each -> each.kind() == Kind.SAGA && !isInChild(each) && has("ended", each))
-            .anyMatch(
-                saga ->
-                    note("began", saga).fromMs + RACE_MS < deadlineMs
-                        && note("ended", saga).fromMs > deadlineMs + RACE_MS);
+            .anyMatch(saga ->
+                note("began", saga).fromMs + RACE_MS < deadlineMs
+                    && note("ended", saga).fromMs > deadlineMs + RACE_MS);
     return isInSaga
         ? deadlineMs
         : execution.runs.stream()
@@ -562,11 +549,10 @@ final class SurplusLaws {
   /** Returns the innermost saga or child that encloses a statement, or else its root. */
   private Statement sagaOf(Statement statement) {
     return ancestors(statement)
-        .filter(
-            each ->
-                each.kind() == Kind.SAGA
-                    || each.kind() == Kind.CHILD
-                    || !parents.containsKey(each.id()))
+        .filter(each ->
+            each.kind() == Kind.SAGA
+                || each.kind() == Kind.CHILD
+                || !parents.containsKey(each.id()))
         .findFirst()
         .orElse(statement);
   }

@@ -30,16 +30,15 @@ record SurplusSearch(Path directory) {
   Stream<Violation> violations(Stream<Long> seeds) {
     return seeds
         .gather(Gatherers.windowFixed(BATCH_SIZE))
-        .flatMap(
-            batch -> {
-              List<Class<?>> classes =
-                  Builds.compile(
-                      batch.stream().map(SurplusProgram::of).map(SurplusSource::render).toList(),
-                      directory);
-              return IntStream.range(0, batch.size())
-                  .boxed()
-                  .flatMap(i -> explore(batch.get(i), classes.get(i)));
-            });
+        .flatMap(batch -> {
+          List<Class<?>> classes =
+              Builds.compile(
+                  batch.stream().map(SurplusProgram::of).map(SurplusSource::render).toList(),
+                  directory);
+          return IntStream.range(0, batch.size())
+              .boxed()
+              .flatMap(i -> explore(batch.get(i), classes.get(i)));
+        });
   }
 
   private static Stream<Violation> explore(long seed, Class<?> compiled) {
@@ -51,9 +50,8 @@ record SurplusSearch(Path directory) {
         scenario -> {
           SurplusExecution execution = new SurplusExecution(program, type, bank, scenario);
           check(execution)
-              .forEach(
-                  (law, detail) ->
-                      found.putIfAbsent(law, new Violation(seed, law, detail + "\n" + execution)));
+              .forEach((law, detail) ->
+                  found.putIfAbsent(law, new Violation(seed, law, detail + "\n" + execution)));
           return List.copyOf(bank.calls);
         };
     SplittableRandom random = new SplittableRandom(~seed);

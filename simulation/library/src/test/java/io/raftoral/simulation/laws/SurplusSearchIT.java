@@ -18,11 +18,10 @@ class SurplusSearchIT {
     List<String> failures = new ArrayList<>();
     new SurplusSearch(directory)
         .violations(Programs.seeds("1..25").stream())
-        .forEach(
-            violation -> {
-              System.out.println(violation);
-              failures.add(violation.seed() + " " + violation.law());
-            });
+        .forEach(violation -> {
+          System.out.println(violation);
+          failures.add(violation.seed() + " " + violation.law());
+        });
     assertThat(failures).isEmpty();
   }
 }

@@ -26,47 +26,47 @@ final class SurplusSource {
     String update = source.statement(program.root(Kind.UPDATE), 0);
     String signal = source.statement(program.root(Kind.SIGNAL), 0);
     return """
-      import io.raftoral.simulation.laws.Bank;
-      import io.raftoral.simulation.laws.Failures.Declined;
-      import io.raftoral.workflow.*;
-      import io.raftoral.workflow.annotation.*;
-      import java.io.UncheckedIOException;
-      import java.time.Duration;
-      import java.util.List;
-      import java.util.concurrent.Callable;
+    import io.raftoral.simulation.laws.Bank;
+    import io.raftoral.simulation.laws.Failures.Declined;
+    import io.raftoral.workflow.*;
+    import io.raftoral.workflow.annotation.*;
+    import java.io.UncheckedIOException;
+    import java.time.Duration;
+    import java.util.List;
+    import java.util.concurrent.Callable;
 
-      @DistributedWorkflow(name = "generated")
-      @SideEffectDefaults(timeout = "%dms", notOn = Declined.class)
-      public class Generated {
-      private final Bank bank;
-      @Replicated private String note = "";
-      private boolean isNextRun;
+    @DistributedWorkflow(name = "generated")
+    @SideEffectDefaults(timeout = "%dms", notOn = Declined.class)
+    public class Generated {
+    private final Bank bank;
+    @Replicated private String note = "";
+    private boolean isNextRun;
 
-      public Generated(Bank bank) { this.bank = bank; }
+    public Generated(Bank bank) { this.bank = bank; }
 
-      public String run(String root) {
-      isNextRun = root.equals("next");
-      if (isNextRun) return root;
-      %s%s  return root;
-      }
+    public String run(String root) {
+    isNextRun = root.equals("next");
+    if (isNextRun) return root;
+    %s%s  return root;
+    }
 
-      @Update public String update() {
-      if (isNextRun) return "";
-      %s  return "";
-      }
+    @Update public String update() {
+    if (isNextRun) return "";
+    %s  return "";
+    }
 
-      @Signal public void signal() {
-      if (isNextRun) return;
-      %s}
+    @Signal public void signal() {
+    if (isNextRun) return;
+    %s}
 
-      @Signal public void renew() {
-      if (isNextRun) return;
-      note = "renewing";
-      Workflow.continueAsNew("next");
-      }
+    @Signal public void renew() {
+    if (isNextRun) return;
+    note = "renewing";
+    Workflow.continueAsNew("next");
+    }
 
-      %s}
-      """
+    %s}
+    """
         .formatted(PaymentSource.TIMEOUT_MS, source.children, main, update, signal, source.methods);
   }
 
@@ -86,12 +86,12 @@ final class SurplusSource {
 
   private static String noted(String tag, String code) {
     return """
-        note = "began @";
-        try {
-        %s  note = "returned @";
-        } catch (WorkflowCancelledException e%s) { note = "cancelled @"; throw e%2$s;
-        } finally { note = "ended @"; }
-        """
+    note = "began @";
+    try {
+    %s  note = "returned @";
+    } catch (WorkflowCancelledException e%s) { note = "cancelled @"; throw e%2$s;
+    } finally { note = "ended @"; }
+    """
         .replace("@", tag)
         .formatted(code.indent(2), tag.replace('.', '_'));
   }

@@ -88,11 +88,10 @@ final class UpgradeLaws {
   boolean hasKilledAStepInBackoff() {
     return callsAfterKill(upgrade)
         .filter(call -> call.attempt() > 1 && resumedSteps(upgrade).contains(step(call)))
-        .anyMatch(
-            next ->
-                callsBeforeKill(upgrade)
-                    .filter(call -> step(call).equals(step(next)))
-                    .allMatch(call -> call.startMs() + Ledger.CALL_MS < upgrade.killedAtMs));
+        .anyMatch(next ->
+            callsBeforeKill(upgrade)
+                .filter(call -> step(call).equals(step(next)))
+                .allMatch(call -> call.startMs() + Ledger.CALL_MS < upgrade.killedAtMs));
   }
 
   private void checkKeys(List<Call> calls) {

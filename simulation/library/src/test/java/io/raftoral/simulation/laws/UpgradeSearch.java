@@ -67,14 +67,13 @@ final class UpgradeSearch {
     return seeds
         .map(UpgradeCase::of)
         .gather(Gatherers.windowFixed(BATCH_SIZE))
-        .flatMap(
-            batch -> {
-              List<Class<?>> classes =
-                  Builds.compile(batch.stream().map(UpgradeCase::source).toList(), directory);
-              return IntStream.range(0, batch.size())
-                  .boxed()
-                  .flatMap(i -> explore(batch.get(i), classes.get(i)).stream());
-            });
+        .flatMap(batch -> {
+          List<Class<?>> classes =
+              Builds.compile(batch.stream().map(UpgradeCase::source).toList(), directory);
+          return IntStream.range(0, batch.size())
+              .boxed()
+              .flatMap(i -> explore(batch.get(i), classes.get(i)).stream());
+        });
   }
 
   private List<Violation> explore(UpgradeCase subject, Class<?> compiled) {

@@ -19,11 +19,10 @@ class UpgradeSearchIT {
     List<String> failures = new ArrayList<>();
     search
         .violations(Programs.seeds("1..200").stream())
-        .forEach(
-            violation -> {
-              System.out.println(violation);
-              failures.add(violation.seed() + " " + violation.law());
-            });
+        .forEach(violation -> {
+          System.out.println(violation);
+          failures.add(violation.seed() + " " + violation.law());
+        });
     System.out.println(search);
     assertThat(failures).isEmpty();
   }

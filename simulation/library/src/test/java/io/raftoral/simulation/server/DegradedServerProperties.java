@@ -45,12 +45,10 @@ class DegradedServerProperties {
 
     assertThat(cluster.times.values())
         .hasSize(2)
-        .allSatisfy(
-            time ->
-                assertThat(time)
-                    .isBetween(
-                        START.plusSeconds(1),
-                        START.plusNanos(cluster.world.nowNanos()).plusMillis(2)));
+        .allSatisfy(time ->
+            assertThat(time)
+                .isBetween(
+                    START.plusSeconds(1), START.plusNanos(cluster.world.nowNanos()).plusMillis(2)));
   }
 
   @Property(tries = 20, seed = "1")
@@ -87,11 +85,10 @@ class DegradedServerProperties {
   @Example
   void fullHeapOfAnyMemberRefusesNewRequestIdsButServesRetriesUntilTheyExpire() {
     VirtualServers cluster = new VirtualServers(1, 3);
-    cluster.all.forEach(
-        server ->
-            server.options =
-                new ReplicaOptions(
-                    server.options.electionTimeout(), Duration.ofSeconds(10), 1 << 20, false));
+    cluster.all.forEach(server ->
+        server.options =
+            new ReplicaOptions(
+                server.options.electionTimeout(), Duration.ofSeconds(10), 1 << 20, false));
     cluster.start();
     ServerReplica server = cluster.all.getFirst().replica();
     byte[] a = {'a'};

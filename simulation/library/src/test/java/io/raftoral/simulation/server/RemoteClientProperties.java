@@ -29,15 +29,14 @@ class RemoteClientProperties {
     public CompletableFuture<byte[]> request(String address, byte[] body, long timeoutMs) {
       SimulatedServer server = cluster.all.get(NetworkAddress.parse("member", address).port() - 1);
       CompletableFuture<byte[]> response = new CompletableFuture<>();
-      carry(
-          () -> {
-            if (server.isUp()) {
-              server
-                  .replica()
-                  .requestHandler()
-                  .handle(body, timeoutMs, bytes -> carry(() -> response.complete(bytes)));
-            }
-          });
+      carry(() -> {
+        if (server.isUp()) {
+          server
+              .replica()
+              .requestHandler()
+              .handle(body, timeoutMs, bytes -> carry(() -> response.complete(bytes)));
+        }
+      });
       schedule(
           timeoutMs,
           () ->

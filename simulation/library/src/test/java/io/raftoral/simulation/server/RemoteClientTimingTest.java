@@ -179,13 +179,12 @@ class RemoteClientTimingTest implements ClientHost {
   private static CompletableFuture<String> submit(ClientQueue client) {
     return client
         .add(EMPTY)
-        .handle(
-            (_, failure) ->
-                switch (failure) {
-                  case null -> "succeeded";
-                  case NotAppliedException refused -> refused.reason().name();
-                  default -> "unknown";
-                });
+        .handle((_, failure) ->
+            switch (failure) {
+              case null -> "succeeded";
+              case NotAppliedException refused -> refused.reason().name();
+              default -> "unknown";
+            });
   }
 
   private static Map<String, Long> count(List<CompletableFuture<String>> outcomes) {

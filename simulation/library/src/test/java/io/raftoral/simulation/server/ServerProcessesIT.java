@@ -160,10 +160,9 @@ class ServerProcessesIT {
           processes.values().stream().filter(child -> child.ready.isDone()).toList();
       if (ready.isEmpty()) {
         eventually()
-            .until(
-                () ->
-                    stopped.get()
-                        || processes.values().stream().anyMatch(child -> child.ready.isDone()));
+            .until(() ->
+                stopped.get()
+                    || processes.values().stream().anyMatch(child -> child.ready.isDone()));
       } else {
         call(
             ready.get(random.nextInt(ready.size())),
@@ -287,10 +286,9 @@ class ServerProcessesIT {
       try (Stream<String> lines = process.inputReader(UTF_8).lines()) {
         lines
             .map(line -> line.split(" ", 2))
-            .forEach(
-                parts ->
-                    Objects.requireNonNull(pendingResponses.remove(parts[0]), parts[1])
-                        .complete(parts[1]));
+            .forEach(parts ->
+                Objects.requireNonNull(pendingResponses.remove(parts[0]), parts[1])
+                    .complete(parts[1]));
       } finally {
         synchronized (this) {
           ended = true;

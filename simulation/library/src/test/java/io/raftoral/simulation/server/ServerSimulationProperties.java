@@ -177,15 +177,10 @@ class ServerSimulationProperties {
     steps.add(ServerStep.read(1, KEY));
     // Try several seeds: if a lost message leaves the servers idle while they write the snapshot,
     // the shared state does not change and the bug stays hidden.
-    assertThatThrownBy(
-            () ->
-                IntStream.range(0, 10)
-                    .forEach(
-                        seed ->
-                            ServerSimulation.of(notCopying)
-                                .seed(seed)
-                                .run(steps)
-                                .assertLinearizable()))
+    assertThatThrownBy(() ->
+            IntStream.range(0, 10)
+                .forEach(seed ->
+                    ServerSimulation.of(notCopying).seed(seed).run(steps).assertLinearizable()))
         .hasMessageContaining("not linearizable");
   }
 

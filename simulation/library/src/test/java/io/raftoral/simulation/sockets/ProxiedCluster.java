@@ -102,12 +102,11 @@ final class ProxiedCluster implements AutoCloseable {
 
   /** Applies a change to all links of a node. */
   void links(String name, Consumer<FaultProxy> change) {
-    links.forEach(
-        (ends, link) -> {
-          if (ends.startsWith(name) || ends.endsWith(name)) {
-            change.accept(link);
-          }
-        });
+    links.forEach((ends, link) -> {
+      if (ends.startsWith(name) || ends.endsWith(name)) {
+        change.accept(link);
+      }
+    });
   }
 
   /** Silently drops all traffic to and from a node. */

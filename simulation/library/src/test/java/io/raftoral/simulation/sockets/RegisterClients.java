@@ -85,12 +85,11 @@ final class RegisterClients implements AutoCloseable {
       threads.add(
           Thread.ofPlatform()
               .name("register-client-" + thread)
-              .start(
-                  () -> {
-                    try (RaftoralClient client = cluster.client(TIMEOUT)) {
-                      run(client, random);
-                    }
-                  }));
+              .start(() -> {
+                try (RaftoralClient client = cluster.client(TIMEOUT)) {
+                  run(client, random);
+                }
+              }));
     }
   }
 

@@ -28,16 +28,15 @@ class ScheduledThreadsTest {
     CountDownLatch entered = new CountDownLatch(1);
     Thread externalThread =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  synchronized (monitor) {
-                    entered.countDown();
-                    while (simulatedThread.get() == null
-                        || simulatedThread.get().getState() != Thread.State.BLOCKED) {
-                      Thread.onSpinWait();
-                    }
-                  }
-                });
+            .start(() -> {
+              synchronized (monitor) {
+                entered.countDown();
+                while (simulatedThread.get() == null
+                    || simulatedThread.get().getState() != Thread.State.BLOCKED) {
+                  Thread.onSpinWait();
+                }
+              }
+            });
     entered.await();
     List<String> events = new ArrayList<>();
     var _ =

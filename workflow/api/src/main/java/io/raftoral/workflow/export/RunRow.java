@@ -38,7 +38,8 @@ final class RunRow implements AutoCloseable {
         started_at, ended_at, parent_run, failure_type, failure_message,
         headers, variables, input, result, original, previous_run, restored_from)
       VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?::jsonb, ?::jsonb, ?::jsonb, ?::jsonb, ?, ?, ?)
-      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING""";
+      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING\
+      """;
 
   private static final String REPLACEMENT = "\uFFFD";
 

@@ -122,20 +122,18 @@ public final class Call {
   /** Returns the enum constants that a parameter names. */
   public <E extends Enum<E>> List<E> constants(String name, Class<E> type) {
     return texts(name, type.getEnumConstants().length).stream()
-        .map(
-            text ->
-                Arrays.stream(type.getEnumConstants())
-                    .filter(constant -> constant.name().equals(text))
-                    .findFirst()
-                    .orElseThrow(
-                        () ->
-                            ProblemException.badRequest(
-                                name
-                                    + " must be one of "
-                                    + Arrays.toString(type.getEnumConstants())
-                                    + ", and is \""
-                                    + text
-                                    + "\"")))
+        .map(text ->
+            Arrays.stream(type.getEnumConstants())
+                .filter(constant -> constant.name().equals(text))
+                .findFirst()
+                .orElseThrow(() ->
+                    ProblemException.badRequest(
+                        name
+                            + " must be one of "
+                            + Arrays.toString(type.getEnumConstants())
+                            + ", and is \""
+                            + text
+                            + "\"")))
         .toList();
   }
 

@@ -186,11 +186,10 @@ public final class Router implements HttpServer.Handler {
     }
     HttpAnswer.Writer checked =
         sink ->
-            writer.write(
-                bytes -> {
-                  checkUnchanged(request, caller);
-                  sink.write(bytes);
-                });
+            writer.write(bytes -> {
+              checkUnchanged(request, caller);
+              sink.write(bytes);
+            });
     return new HttpAnswer(answer.status(), answer.headers(), new HttpAnswer.Streamed(checked));
   }
 

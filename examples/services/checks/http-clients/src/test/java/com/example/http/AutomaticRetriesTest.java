@@ -49,13 +49,12 @@ class AutomaticRetriesTest {
   @Test
   void theJdkClientRepeatsNoPost() throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
-      assertRepeatsAfter(
-          uri ->
-              client
-                  .send(
-                      HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString(BODY)).build(),
-                      BodyHandlers.discarding())
-                  .statusCode());
+      assertRepeatsAfter(uri ->
+          client
+              .send(
+                  HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString(BODY)).build(),
+                  BodyHandlers.discarding())
+              .statusCode());
     }
   }
 
@@ -92,14 +91,13 @@ class AutomaticRetriesTest {
   void reactorNettyRepeatsNoPostThatItHasSent() throws Exception {
     var client = reactor.netty.http.client.HttpClient.create();
 
-    assertRepeatsAfter(
-        uri ->
-            client
-                .post()
-                .uri(uri)
-                .send(ByteBufMono.fromString(Mono.just(BODY)))
-                .responseSingle((response, body) -> body.then(Mono.just(response.status().code())))
-                .block());
+    assertRepeatsAfter(uri ->
+        client
+            .post()
+            .uri(uri)
+            .send(ByteBufMono.fromString(Mono.just(BODY)))
+            .responseSingle((response, body) -> body.then(Mono.just(response.status().code())))
+            .block());
   }
 
   @Test

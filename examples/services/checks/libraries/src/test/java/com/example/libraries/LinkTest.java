@@ -87,20 +87,18 @@ class LinkTest {
     boolean isDeclared =
         member instanceof FieldRefEntry
             ? Arrays.stream(type.getDeclaredFields())
-                .anyMatch(
-                    each ->
-                        each.getName().equals(name)
-                            && each.getType().descriptorString().equals(descriptor))
+                .anyMatch(each ->
+                    each.getName().equals(name)
+                        && each.getType().descriptorString().equals(descriptor))
             : name.equals("<init>")
                 ? Arrays.stream(type.getDeclaredConstructors())
                     .anyMatch(
                         each -> descriptor(void.class, each.getParameterTypes()).equals(descriptor))
                 : Arrays.stream(type.getDeclaredMethods())
-                    .anyMatch(
-                        each ->
-                            each.getName().equals(name)
-                                && descriptor(each.getReturnType(), each.getParameterTypes())
-                                    .equals(descriptor));
+                    .anyMatch(each ->
+                        each.getName().equals(name)
+                            && descriptor(each.getReturnType(), each.getParameterTypes())
+                                .equals(descriptor));
     return isDeclared
         || type.getSuperclass() != null && hasMember(type.getSuperclass(), member)
         || type.isInterface() && type.getInterfaces().length == 0 && hasMember(Object.class, member)

@@ -76,16 +76,15 @@ class BuilderScopeTest {
             "raftoral.workflows.packages=" + getClass().getPackageName())
         .withBean(
             ChatClient.Builder.class, () -> ChatClient.builder(echo), bean -> bean.setScope(scope))
-        .run(
-            context -> {
-              RaftoralClient client = context.getBean(RaftoralClient.class);
-              for (String user : List.of("ada", "bob", "ada")) {
-                String answer = client.start(Adviser::run, user).update(Adviser::ask);
-                assertThat(answer).isEqualTo("account of " + user + "?");
-              }
-              assertThat(client.history("ada"))
-                  .filteredOn(entry -> entry.kind().equals("effect"))
-                  .hasSize(2);
-            });
+        .run(context -> {
+          RaftoralClient client = context.getBean(RaftoralClient.class);
+          for (String user : List.of("ada", "bob", "ada")) {
+            String answer = client.start(Adviser::run, user).update(Adviser::ask);
+            assertThat(answer).isEqualTo("account of " + user + "?");
+          }
+          assertThat(client.history("ada"))
+              .filteredOn(entry -> entry.kind().equals("effect"))
+              .hasSize(2);
+        });
   }
 }

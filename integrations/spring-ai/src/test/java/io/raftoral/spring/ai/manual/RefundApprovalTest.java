@@ -85,15 +85,13 @@ class RefundApprovalTest {
   void anApprovalOfAnotherAmountPaysNothing() {
     try (ScriptedProvider provider = requesting(TEAPOT)) {
       agent(provider)
-          .run(
-              cluster -> {
-                var run = cluster.start(SupportAgent::run, "q", "ada", "Pay me.");
-                cluster.advance(Duration.ofDays(1));
-                assertThatThrownBy(
-                        () -> run.update(SupportAgent::approve, new Refund("ada-1", 500)))
-                    .isInstanceOf(UpdateFailedException.class);
-                run.result();
-              });
+          .run(cluster -> {
+            var run = cluster.start(SupportAgent::run, "q", "ada", "Pay me.");
+            cluster.advance(Duration.ofDays(1));
+            assertThatThrownBy(() -> run.update(SupportAgent::approve, new Refund("ada-1", 500)))
+                .isInstanceOf(UpdateFailedException.class);
+            run.result();
+          });
     }
     assertThat(shop.refundsByKey).isEmpty();
   }
@@ -109,16 +107,15 @@ class RefundApprovalTest {
     try (ScriptedProvider provider = requesting(TEAPOT)) {
       agent(provider)
           .faults(FaultPlan.parse(plan))
-          .run(
-              cluster -> {
-                var run = cluster.start(SupportAgent::run, "q", "ada", "Pay me.");
-                cluster.advance(Duration.ofDays(1));
-                assertThat(run.query(SupportAgent::pending)).isEqualTo(TEAPOT);
-                run.update(SupportAgent::approve, TEAPOT);
-                run.cancel("the customer has left");
-                assertThatThrownBy(run::result).isInstanceOf(WorkflowFailedException.class);
-                assertThat(shop.refundsByKey.values()).containsExactly(TEAPOT);
-              });
+          .run(cluster -> {
+            var run = cluster.start(SupportAgent::run, "q", "ada", "Pay me.");
+            cluster.advance(Duration.ofDays(1));
+            assertThat(run.query(SupportAgent::pending)).isEqualTo(TEAPOT);
+            run.update(SupportAgent::approve, TEAPOT);
+            run.cancel("the customer has left");
+            assertThatThrownBy(run::result).isInstanceOf(WorkflowFailedException.class);
+            assertThat(shop.refundsByKey.values()).containsExactly(TEAPOT);
+          });
     }
   }
 }

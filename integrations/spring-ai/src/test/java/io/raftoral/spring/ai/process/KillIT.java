@@ -159,10 +159,9 @@ class KillIT {
     Awaitility.await("all nodes")
         .atMost(MAX_WAIT)
         .ignoreExceptions()
-        .until(
-            () ->
-                client.clusterStatus().nodes().stream().filter(NodeStatus::reachable).count()
-                    == addresses.size());
+        .until(() ->
+            client.clusterStatus().nodes().stream().filter(NodeStatus::reachable).count()
+                == addresses.size());
   }
 
   private String runAgent(int killAt) {

@@ -85,12 +85,10 @@ final class JqwikSupport {
           .optionalContainerClass()
           .filter(_ -> parameter.typeUsage().isOfType(SimulatedCluster.Builder.class))
           .filter(SimulatedClusterParameter::injectsBuilder)
-          .map(
-              test ->
-                  _ ->
-                      SimulatedClusterParameter.builder(
-                          new TestContextManager(test).getTestContext().getApplicationContext(),
-                          test));
+          .map(test ->
+              _ ->
+                  SimulatedClusterParameter.builder(
+                      new TestContextManager(test).getTestContext().getApplicationContext(), test));
     }
   }
 

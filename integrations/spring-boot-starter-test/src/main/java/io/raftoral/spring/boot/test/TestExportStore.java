@@ -47,16 +47,15 @@ record TestExportStore(Environment environment, List<String> testProfiles, Path 
     List<ConfigurationProperty> location =
         Stream.of("directory", "s3.bucket", "s3.endpoint", "s3.prefix")
             .flatMap(name -> find("raftoral.export.json-lines." + name))
-            .flatMap(
-                each ->
-                    Stream.concat(
-                        Stream.of(each),
-                        PLACEHOLDER
-                            .matcher(each.getValue().toString())
-                            .results()
-                            .map(match -> match.group(1))
-                            .filter(PROCESS_PROPERTY.asMatchPredicate().negate())
-                            .flatMap(this::find)))
+            .flatMap(each ->
+                Stream.concat(
+                    Stream.of(each),
+                    PLACEHOLDER
+                        .matcher(each.getValue().toString())
+                        .results()
+                        .map(match -> match.group(1))
+                        .filter(PROCESS_PROPERTY.asMatchPredicate().negate())
+                        .flatMap(this::find)))
             .toList();
     try {
       for (ConfigurationProperty each : location) {
@@ -79,10 +78,9 @@ record TestExportStore(Environment environment, List<String> testProfiles, Path 
 
   private Stream<ConfigurationProperty> find(String name) {
     return StreamSupport.stream(ConfigurationPropertySources.get(environment).spliterator(), false)
-        .flatMap(
-            source ->
-                Stream.ofNullable(
-                    source.getConfigurationProperty(ConfigurationPropertyName.adapt(name, '.'))))
+        .flatMap(source ->
+            Stream.ofNullable(
+                source.getConfigurationProperty(ConfigurationPropertyName.adapt(name, '.'))))
         .limit(1);
   }
 

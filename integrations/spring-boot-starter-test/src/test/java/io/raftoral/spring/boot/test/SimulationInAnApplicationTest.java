@@ -93,11 +93,10 @@ class SimulationInAnApplicationTest {
     WeakReference<?> dependency = runWithACrash();
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              System.gc();
-              return dependency.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return dependency.get() == null;
+        });
   }
 
   private static WeakReference<?> runWithACrash() {

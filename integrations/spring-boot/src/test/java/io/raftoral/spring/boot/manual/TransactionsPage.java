@@ -41,12 +41,11 @@ interface TransactionsPage {
   }
 
   default void startFromTransaction(Transactions transactions, Order order) {
-    transactions.inTransaction(
-        connection -> {
-          insert(connection, order);
-          transactions.start(Checkout::run, "order-" + order.id(), order);
-          return null;
-        });
+    transactions.inTransaction(connection -> {
+      insert(connection, order);
+      transactions.start(Checkout::run, "order-" + order.id(), order);
+      return null;
+    });
   }
 
   default StartDispatcher dispatch(Transactions transactions, RaftoralNode node) {

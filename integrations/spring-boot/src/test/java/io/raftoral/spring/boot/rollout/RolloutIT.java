@@ -100,10 +100,8 @@ class RolloutIT {
       }
       await()
           .atMost(MAX_WAIT)
-          .until(
-              () ->
-                  client.replicas(waiting.getLast().id()).getLast().state()
-                      == RunReplica.State.ASLEEP);
+          .until(() ->
+              client.replicas(waiting.getLast().id()).getLast().state() == RunReplica.State.ASLEEP);
 
       deployIncompatibleCanary(client);
       deploy(3, "first");

@@ -47,14 +47,13 @@ class MariaDbSpringTest extends SpringDatabaseContract {
         "CREATE TRIGGER frozen BEFORE UPDATE ON accounts FOR EACH ROW SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'frozen'");
     AtomicInteger runs = new AtomicInteger();
     WorkflowHandle<Integer> run =
-        inEffect(
-            () ->
-                transactions.once(
-                    Integer.class,
-                    connection ->
-                        jdbc.sql("UPDATE accounts SET cents = ?")
-                            .param(runs.incrementAndGet())
-                            .update()));
+        inEffect(() ->
+            transactions.once(
+                Integer.class,
+                connection ->
+                    jdbc.sql("UPDATE accounts SET cents = ?")
+                        .param(runs.incrementAndGet())
+                        .update()));
     assertThatThrownBy(run::result).hasMessageContaining("frozen");
     assertThat(runs).hasValue(1);
   }
@@ -69,13 +68,12 @@ class MariaDbSpringTest extends SpringDatabaseContract {
         Statement statement = holder.createStatement()) {
       holder.setAutoCommit(false);
       statement.execute("UPDATE accounts SET cents = 1 WHERE id = 1");
-      transactions.inTransaction(
-          _ -> {
-            first.run();
-            assertThatThrownBy(() -> jdbc.sql(BLOCKED).update())
-                .hasMessageContaining("Lock wait timeout");
-            return openAccount(3);
-          });
+      transactions.inTransaction(_ -> {
+        first.run();
+        assertThatThrownBy(() -> jdbc.sql(BLOCKED).update())
+            .hasMessageContaining("Lock wait timeout");
+        return openAccount(3);
+      });
     }
   }
 
@@ -92,17 +90,15 @@ class MariaDbSpringTest extends SpringDatabaseContract {
       holder.setAutoCommit(false);
       statement.execute("DELETE FROM raftoral_starts");
 
-      assertThatThrownBy(
-              () ->
-                  transactions.inTransaction(
-                      _ -> {
-                        openAccount(2);
-                        jdbc.sql("SET innodb_lock_wait_timeout = 0").update();
-                        assertThatThrownBy(() -> transactions.start("order", "o-1", "1"))
-                            .hasMessageContaining("Lock wait timeout");
-                        jdbc.sql("SET innodb_lock_wait_timeout = DEFAULT").update();
-                        return openAccount(3);
-                      }))
+      assertThatThrownBy(() ->
+              transactions.inTransaction(_ -> {
+                openAccount(2);
+                jdbc.sql("SET innodb_lock_wait_timeout = 0").update();
+                assertThatThrownBy(() -> transactions.start("order", "o-1", "1"))
+                    .hasMessageContaining("Lock wait timeout");
+                jdbc.sql("SET innodb_lock_wait_timeout = DEFAULT").update();
+                return openAccount(3);
+              }))
           .isInstanceOf(TransactionFailedException.class)
           .hasMessageContaining("nothing was committed");
     }
@@ -117,11 +113,10 @@ class MariaDbSpringTest extends SpringDatabaseContract {
 
   @Test
   void anImplicitCommitThroughJdbcClientIsNoRollback() throws SQLException {
-    catchLockTimeoutAfter(
-        () -> {
-          openAccount(2);
-          jdbc.sql("CREATE OR REPLACE TABLE notes (n int)").update();
-        });
+    catchLockTimeoutAfter(() -> {
+      openAccount(2);
+      jdbc.sql("CREATE OR REPLACE TABLE notes (n int)").update();
+    });
     assertThat(queryInt("SELECT sum(id) FROM accounts")).isEqualTo(1 + 2 + 3);
   }
 
@@ -129,33 +124,28 @@ class MariaDbSpringTest extends SpringDatabaseContract {
   void streamsAndInnerTransactionsKeepTheirMeaningInABody() {
     TransactionTemplate inner =
         new TransactionTemplate(Objects.requireNonNull(template.getTransactionManager()));
-    transactions.inTransaction(
-        _ -> {
-          try (var ids = jdbc.sql("SELECT id FROM accounts").query(Integer.class).stream()) {
-            assertThat(ids.count()).isOne();
-          }
-          openAccount(2);
-          for (int propagation :
-              new int[] {
-                TransactionDefinition.PROPAGATION_NESTED,
-                TransactionDefinition.PROPAGATION_REQUIRES_NEW
-              }) {
-            inner.setPropagationBehavior(propagation);
-            inner.executeWithoutResult(
-                status -> {
-                  openAccount(10);
-                  status.setRollbackOnly();
-                });
-          }
-          return openAccount(3);
+    transactions.inTransaction(_ -> {
+      try (var ids = jdbc.sql("SELECT id FROM accounts").query(Integer.class).stream()) {
+        assertThat(ids.count()).isOne();
+      }
+      openAccount(2);
+      for (int propagation :
+          new int[] {
+            TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW
+          }) {
+        inner.setPropagationBehavior(propagation);
+        inner.executeWithoutResult(status -> {
+          openAccount(10);
+          status.setRollbackOnly();
         });
-    assertThatThrownBy(
-            () ->
-                transactions.inTransaction(
-                    _ -> {
-                      template.executeWithoutResult(TransactionStatus::setRollbackOnly);
-                      return openAccount(20);
-                    }))
+      }
+      return openAccount(3);
+    });
+    assertThatThrownBy(() ->
+            transactions.inTransaction(_ -> {
+              template.executeWithoutResult(TransactionStatus::setRollbackOnly);
+              return openAccount(20);
+            }))
         .isInstanceOf(UnexpectedRollbackException.class);
     assertThat(queryInt("SELECT sum(id) FROM accounts")).isEqualTo(1 + 2 + 3);
   }

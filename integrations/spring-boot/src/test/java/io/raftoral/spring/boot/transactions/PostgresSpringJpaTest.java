@@ -17,15 +17,12 @@ class PostgresSpringJpaTest extends SpringDatabaseContract {
 
   @Test
   void aTransactionThatStartsAWorkflowAndCatchesADuplicateKeyFails() {
-    assertThatThrownBy(
-            () ->
-                template.executeWithoutResult(
-                    status -> {
-                      start("aborted");
-                      assertThatThrownBy(
-                              () -> jdbc.sql("INSERT INTO accounts VALUES (1, 0)").update())
-                          .isInstanceOf(DuplicateKeyException.class);
-                    }))
+    assertThatThrownBy(() ->
+            template.executeWithoutResult(status -> {
+              start("aborted");
+              assertThatThrownBy(() -> jdbc.sql("INSERT INTO accounts VALUES (1, 0)").update())
+                  .isInstanceOf(DuplicateKeyException.class);
+            }))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageContaining("nothing was committed");
     assertThat(wasStarted("aborted")).isFalse();

@@ -170,10 +170,8 @@ abstract class SpringDatabaseContract {
     List<WorkflowHandle<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       runs.add(
-          inEffect(
-              () ->
-                  serializable.once(
-                      Integer.class, connection -> accounts.withdraw(100, awaitOthers))));
+          inEffect(() ->
+              serializable.once(Integer.class, connection -> accounts.withdraw(100, awaitOthers))));
     }
     assertThat(runs.stream().mapToInt(WorkflowHandle::result).sum()).isEqualTo(100);
     assertThat(accounts.balance()).isZero();
@@ -181,13 +179,11 @@ abstract class SpringDatabaseContract {
 
   @Test
   void aServiceThatNeedsAStricterIsolationLevelIsRejected() {
-    assertThatThrownBy(
-            () ->
-                inEffect(
-                        () ->
-                            transactions.once(
-                                Integer.class, connection -> accounts.withdraw(100, () -> {})))
-                    .result())
+    assertThatThrownBy(() ->
+            inEffect(() ->
+                    transactions.once(
+                        Integer.class, connection -> accounts.withdraw(100, () -> {})))
+                .result())
         .hasMessageContaining(
             "Accounts.withdraw requires isolation level SERIALIZABLE, but joins a transaction at REPEATABLE READ");
     assertThat(accounts.balance()).isEqualTo(100);
@@ -195,26 +191,23 @@ abstract class SpringDatabaseContract {
 
   @Test
   void anIsolationMismatchFailsTheTransactionEvenIfTheBodyCatchesIt() {
-    assertThatThrownBy(
-            () ->
-                transactions.inTransaction(
-                    connection -> {
-                      try {
-                        return accounts.withdraw(100, () -> {});
-                      } catch (ConfigurationException caught) {
-                        return 0;
-                      }
-                    }))
+    assertThatThrownBy(() ->
+            transactions.inTransaction(connection -> {
+              try {
+                return accounts.withdraw(100, () -> {});
+              } catch (ConfigurationException caught) {
+                return 0;
+              }
+            }))
         .hasMessageContaining("requires isolation level SERIALIZABLE");
   }
 
   @Test
   void weakerLevelsAndSeparateTransactionsAreAllowed() {
     assertThat(
-            inEffect(
-                    () ->
-                        transactions.once(
-                            Integer.class, connection -> accounts.audit() + accounts.balance()))
+            inEffect(() ->
+                    transactions.once(
+                        Integer.class, connection -> accounts.audit() + accounts.balance()))
                 .result())
         .isEqualTo(200);
   }
@@ -222,17 +215,15 @@ abstract class SpringDatabaseContract {
   @Test
   void aStepWhoseAfterCommitHookThrowsReturnsItsOutcome() {
     WorkflowHandle<Integer> run =
-        inEffect(
-            () ->
-                transactions.once(
-                    Integer.class,
-                    connection -> {
-                      afterCommit(
-                          () -> {
-                            throw new IllegalStateException("the mail server is down");
-                          });
-                      return jdbc.sql("UPDATE accounts SET cents = cents + 1").update();
-                    }));
+        inEffect(() ->
+            transactions.once(
+                Integer.class,
+                connection -> {
+                  afterCommit(() -> {
+                    throw new IllegalStateException("the mail server is down");
+                  });
+                  return jdbc.sql("UPDATE accounts SET cents = cents + 1").update();
+                }));
     assertThat(run.result()).isEqualTo(1);
     assertThat(accounts.balance()).isEqualTo(101);
   }
@@ -241,34 +232,32 @@ abstract class SpringDatabaseContract {
   @ValueSource(booleans = {false, true})
   void aStartInAHookAfterTheCommitStartsItsWorkflow(boolean afterCompletion) {
     String id = "hook-" + afterCompletion;
-    template.executeWithoutResult(
-        status -> {
-          jdbc.sql("UPDATE accounts SET cents = 0").update();
-          if (afterCompletion) {
-            // The phase in which @TransactionalEventListener methods run.
-            TransactionSynchronizationManager.registerSynchronization(
-                new TransactionSynchronization() {
-                  @Override
-                  public void afterCompletion(int outcome) {
-                    start(id);
-                  }
-                });
-          } else {
-            afterCommit(() -> start(id));
-          }
-        });
+    template.executeWithoutResult(status -> {
+      jdbc.sql("UPDATE accounts SET cents = 0").update();
+      if (afterCompletion) {
+        // The phase in which @TransactionalEventListener methods run.
+        TransactionSynchronizationManager.registerSynchronization(
+            new TransactionSynchronization() {
+              @Override
+              public void afterCompletion(int outcome) {
+                start(id);
+              }
+            });
+      } else {
+        afterCommit(() -> start(id));
+      }
+    });
     assertThat(wasStarted(id)).isTrue();
   }
 
   @Test
   void aStartNamesTheApplicationsClusterAndRollsBackWithItsTransaction() {
-    template.executeWithoutResult(
-        status -> {
-          start("rolled-back");
-          assertThat(queryInt("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'bank'"))
-              .isEqualTo(1);
-          status.setRollbackOnly();
-        });
+    template.executeWithoutResult(status -> {
+      start("rolled-back");
+      assertThat(queryInt("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'bank'"))
+          .isEqualTo(1);
+      status.setRollbackOnly();
+    });
     assertThat(wasStarted("rolled-back")).isFalse();
   }
 }

@@ -66,11 +66,10 @@ class EjectionProperties {
         case DISK -> affected.forEach(node -> node.syncMs = event.ms);
         case LINK -> affected.forEach(node -> node.delayMs = event.ms);
         case HEAL ->
-            cluster.nodes.forEach(
-                node -> {
-                  node.syncMs = 2;
-                  node.delayMs = 0;
-                });
+            cluster.nodes.forEach(node -> {
+              node.syncMs = 2;
+              node.delayMs = 0;
+            });
         case ELECT -> cluster.elect(event.node);
         case RESTART -> target.restart();
         case DOWN -> target.up = false;

@@ -103,10 +103,9 @@ public final class Calls implements AnnotatedClasses {
   private static PlainStart plain(WorkflowClass workflow, @Nullable Object... input) {
     Object encoded = workflow.arguments().encode(input);
     return new PlainStart(
-        workflow.plain(
-            (context, ignored) -> {
-              throw new IllegalStateException("a client does not execute workflows");
-            }),
+        workflow.plain((context, ignored) -> {
+          throw new IllegalStateException("a client does not execute workflows");
+        }),
         encoded);
   }
 

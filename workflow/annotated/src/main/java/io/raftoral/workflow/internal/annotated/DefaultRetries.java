@@ -61,11 +61,10 @@ public record DefaultRetries(List<String> steps, boolean isComplete) {
     return new DefaultRetries(
         methods.stream()
             .filter(each -> getsDefaultRetries(trace, each))
-            .map(
-                each ->
-                    ClassIndex.name(each.owner()).replaceFirst(".*[/$]", "")
-                        + "."
-                        + each.method().methodName())
+            .map(each ->
+                ClassIndex.name(each.owner()).replaceFirst(".*[/$]", "")
+                    + "."
+                    + each.method().methodName())
             .distinct()
             .sorted()
             .toList(),

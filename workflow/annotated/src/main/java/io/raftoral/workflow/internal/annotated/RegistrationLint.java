@@ -194,13 +194,12 @@ final class RegistrationLint {
         payloads.stream()
             .map(Type::getTypeName)
             .filter(each -> copied.contains(each.replaceFirst("<.*", "").replace('.', '/')))
-            .map(
-                each ->
-                    each
-                        + " refers to the workflow class "
-                        + type.getName()
-                        + ", so registration copies it, and runs and handlers that receive or return it fail."
-                        + " Move that code into the workflow class, let it take an interface, or weave at build time")
+            .map(each ->
+                each
+                    + " refers to the workflow class "
+                    + type.getName()
+                    + ", so registration copies it, and runs and handlers that receive or return it fail."
+                    + " Move that code into the workflow class, let it take an interface, or weave at build time")
             .toList();
     report(type, Rule.IO, problems, policy);
     for (Class<?> each = type; each != null; each = each.getSuperclass()) {

@@ -221,19 +221,17 @@ final class WorkflowObject {
     }
     String given =
         Arrays.stream(dependencies)
-            .map(
-                each ->
-                    (each instanceof PerRun<?> perRun ? perRun.type() : each.getClass())
-                        .getSimpleName())
+            .map(each ->
+                (each instanceof PerRun<?> perRun ? perRun.type() : each.getClass())
+                    .getSimpleName())
             .collect(Collectors.joining(", "));
     String signatures =
         Arrays.stream(type.getDeclaredConstructors())
-            .map(
-                each ->
-                    type.getSimpleName()
-                        + Arrays.stream(each.getParameterTypes())
-                            .map(Class::getSimpleName)
-                            .collect(Collectors.joining(", ", "(", ")")))
+            .map(each ->
+                type.getSimpleName()
+                    + Arrays.stream(each.getParameterTypes())
+                        .map(Class::getSimpleName)
+                        .collect(Collectors.joining(", ", "(", ")")))
             .collect(Collectors.joining(" and "));
     throw new ConfigurationException(
         "workflow class "

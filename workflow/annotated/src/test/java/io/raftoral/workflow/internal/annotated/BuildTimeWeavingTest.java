@@ -198,16 +198,14 @@ class BuildTimeWeavingTest {
       Set<Integer> lines = new TreeSet<>();
       method
           .code()
-          .ifPresent(
-              code ->
-                  code.forEach(
-                      element -> {
-                        if (element instanceof LocalVariable variable) {
-                          variables.add(variable.name().stringValue());
-                        } else if (element instanceof LineNumber line) {
-                          lines.add(line.line());
-                        }
-                      }));
+          .ifPresent(code ->
+              code.forEach(element -> {
+                if (element instanceof LocalVariable variable) {
+                  variables.add(variable.name().stringValue());
+                } else if (element instanceof LineNumber line) {
+                  lines.add(line.line());
+                }
+              }));
       methods.put(method.methodName().stringValue(), variables + " " + lines);
     }
     return methods;

@@ -101,16 +101,15 @@ class MisuseLintTest {
   private void assertRegistration(List<Program> programs) throws IOException {
     try (URLClassLoader loader = Programs.loader(directory)) {
       assertThat(programs)
-          .allSatisfy(
-              program -> {
-                if (isRejected(program)) {
-                  assertThatThrownBy(() -> Registrations.register(loader, program))
-                      .isInstanceOf(ConfigurationException.class)
-                      .hasMessageContaining(phrase(program));
-                } else {
-                  Registrations.register(loader, program);
-                }
-              });
+          .allSatisfy(program -> {
+            if (isRejected(program)) {
+              assertThatThrownBy(() -> Registrations.register(loader, program))
+                  .isInstanceOf(ConfigurationException.class)
+                  .hasMessageContaining(phrase(program));
+            } else {
+              Registrations.register(loader, program);
+            }
+          });
     }
   }
 

@@ -77,25 +77,25 @@ class RegistrationChecksTest {
               "Register Reused$Derived first",
               BANK
                   + """
-              static class Base { void charge() { new Bank().pay(); } }
-              @DistributedWorkflow(version = 2) static class Derived extends Base { public void run() { charge(); } }
-              @DistributedWorkflow static class Earlier extends Derived { public void run() {} }
-              public void run() {}
-              """),
+                  static class Base { void charge() { new Bank().pay(); } }
+                  @DistributedWorkflow(version = 2) static class Derived extends Base { public void run() { charge(); } }
+                  @DistributedWorkflow static class Earlier extends Derived { public void run() {} }
+                  public void run() {}
+                  """),
           program(
               "RecordedObjects",
               "",
               BANK
                   + """
-              final Bank bank = new Bank();
-              class Pay implements Callable<Integer> { public Integer call() { return bank.pay(); } }
-              record Now() implements Supplier<Long> { public Long get() { return System.nanoTime(); } }
-              @SideEffect(timeout = "1s") long read(Supplier<Long> clock) { return clock.get(); }
-              public long run() {
-                Workflow.all(List.<Callable<Integer>>of(new Pay(), bank::pay));
-                return Workflow.compute("now", Long.class, new Now()) + read(new Now());
-              }
-              """),
+                  final Bank bank = new Bank();
+                  class Pay implements Callable<Integer> { public Integer call() { return bank.pay(); } }
+                  record Now() implements Supplier<Long> { public Long get() { return System.nanoTime(); } }
+                  @SideEffect(timeout = "1s") long read(Supplier<Long> clock) { return clock.get(); }
+                  public long run() {
+                    Workflow.all(List.<Callable<Integer>>of(new Pay(), bank::pay));
+                    return Workflow.compute("now", Long.class, new Now()) + read(new Now());
+                  }
+                  """),
           program(
               "Sealed",
               "[clock]",

@@ -79,12 +79,11 @@ final class CronField {
       }
       DayOfWeek weekday = DayOfWeek.SUNDAY.plus(value(rule.group(1)));
       int week = rule.group(2) == null ? 0 : number("the week after #", rule.group(2), 1, 5);
-      return dayRules.add(
-          day ->
-              day.getDayOfWeek() == weekday
-                  && (week == 0
-                      ? day.getDayOfMonth() + 7 > day.lengthOfMonth()
-                      : (day.getDayOfMonth() + 6) / 7 == week));
+      return dayRules.add(day ->
+          day.getDayOfWeek() == weekday
+              && (week == 0
+                  ? day.getDayOfMonth() + 7 > day.lengthOfMonth()
+                  : (day.getDayOfMonth() + 6) / 7 == week));
     }
     Matcher last = BEFORE_LAST_DAY.matcher(item);
     if (last.matches()) {

@@ -35,19 +35,17 @@ public final class LambdaSites {
     String host = hostName(code.getClass());
     List<Call> calls =
         StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-            .walk(
-                frames ->
-                    frames
-                        .limit(MAX_FRAMES)
-                        .filter(frame -> frame.getClassName().equals(host))
-                        .map(
-                            frame ->
-                                new Call(
-                                    frame.getMethodName(),
-                                    frame.getDescriptor(),
-                                    frame.getByteCodeIndex(),
-                                    frame.getLineNumber()))
-                        .toList());
+            .walk(frames ->
+                frames
+                    .limit(MAX_FRAMES)
+                    .filter(frame -> frame.getClassName().equals(host))
+                    .map(frame ->
+                        new Call(
+                            frame.getMethodName(),
+                            frame.getDescriptor(),
+                            frame.getByteCodeIndex(),
+                            frame.getLineNumber()))
+                    .toList());
     CALLS.get(code.getClass()).compareAndSet(null, calls);
   }
 

@@ -331,13 +331,12 @@ public record NodeSettings(
                     type -> type.name() + " version " + type.version(),
                     TreeMap::new,
                     Collectors.counting()));
-    counts.forEach(
-        (type, count) -> {
-          if (count > 1) {
-            throw new ConfigurationException(
-                "workflow type " + type + " is registered " + count + " times");
-          }
-        });
+    counts.forEach((type, count) -> {
+      if (count > 1) {
+        throw new ConfigurationException(
+            "workflow type " + type + " is registered " + count + " times");
+      }
+    });
   }
 
   private static void checkRange(String what, Duration value, Duration min, Duration max) {

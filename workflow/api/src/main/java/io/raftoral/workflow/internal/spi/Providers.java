@@ -66,14 +66,13 @@ public final class Providers {
       T provider =
           fromOwnLoader
               .or(() -> ServiceLoader.load(type).findFirst())
-              .orElseThrow(
-                  () ->
-                      new ConfigurationException(
-                          "no service "
-                              + type.getName()
-                              + " was found: add the dependency io.raftoral:"
-                              + artifact
-                              + "; when shading jars, keep the META-INF/services files"));
+              .orElseThrow(() ->
+                  new ConfigurationException(
+                      "no service "
+                          + type.getName()
+                          + " was found: add the dependency io.raftoral:"
+                          + artifact
+                          + "; when shading jars, keep the META-INF/services files"));
       instance = provider;
       return provider;
     }

@@ -91,23 +91,22 @@ public final class AccessFile implements AutoCloseable {
     Thread.ofPlatform()
         .daemon()
         .name("raftoral-access-file")
-        .start(
-            () -> {
+        .start(() -> {
+          try {
+            while (closed.getCount() > 0) {
               try {
-                while (closed.getCount() > 0) {
-                  try {
-                    if (!closed.await(POLL_MS, TimeUnit.MILLISECONDS)) {
-                      poll();
-                    }
-                  } catch (OutOfMemoryError e) {
-                    // Revocations must still take effect afterwards.
-                    repeatPolls();
-                  }
+                if (!closed.await(POLL_MS, TimeUnit.MILLISECONDS)) {
+                  poll();
                 }
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+              } catch (OutOfMemoryError e) {
+                // Revocations must still take effect afterwards.
+                repeatPolls();
               }
-            });
+            }
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
   }
 
   private synchronized void repeatPolls() {

@@ -96,14 +96,13 @@ public final class AccessPolicy {
 
   private void collectWarnings() {
     boolean hasProxy = grants.values().stream().anyMatch(grant -> grant.proxy() != null);
-    parsed.forEach(
-        (number, line) -> {
-          if (line.warning() != null) {
-            warnings.put(number, line.warning());
-          } else if (line.needsProxy() && !hasProxy) {
-            warnings.put(number, "users and groups have no effect without a valid proxy line");
-          }
-        });
+    parsed.forEach((number, line) -> {
+      if (line.warning() != null) {
+        warnings.put(number, line.warning());
+      } else if (line.needsProxy() && !hasProxy) {
+        warnings.put(number, "users and groups have no effect without a valid proxy line");
+      }
+    });
   }
 
   /** Returns the grant of a client certificate, which has no roles if it is not listed. */

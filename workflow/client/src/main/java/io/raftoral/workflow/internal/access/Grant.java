@@ -82,10 +82,9 @@ public record Grant(String key, Caller caller, @Nullable ProxyHeaders proxy) {
           Arrays.stream(AccessRole.values())
               .filter(role -> role.word().equals(word))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new ConfigurationException(
-                          "the role must be operator, reader, starter or worker")));
+              .orElseThrow(() ->
+                  new ConfigurationException(
+                      "the role must be operator, reader, starter or worker")));
     }
     return Set.copyOf(roles);
   }

@@ -416,16 +416,15 @@ final class ClusterCodec {
 
   static List<TypeDescription> decode(ClientProto.Types in) {
     return in.getTypesList().stream()
-        .map(
-            type ->
-                new TypeDescription(
-                    type.getName(),
-                    type.getVersionsList(),
-                    type.getInput(),
-                    type.getSignalsMap(),
-                    type.getUpdatesMap(),
-                    type.getQueriesMap(),
-                    type.getSearchableList()))
+        .map(type ->
+            new TypeDescription(
+                type.getName(),
+                type.getVersionsList(),
+                type.getInput(),
+                type.getSignalsMap(),
+                type.getUpdatesMap(),
+                type.getQueriesMap(),
+                type.getSearchableList()))
         .toList();
   }
 

@@ -64,13 +64,12 @@ final class MicrometerSpans implements Tracer {
       observation.stop();
       throw invalid;
     }
-    return future.whenComplete(
-        (value, failure) -> {
-          if (failure != null) {
-            observation.error(Futures.unwrap(failure));
-          }
-          observation.stop();
-        });
+    return future.whenComplete((value, failure) -> {
+      if (failure != null) {
+        observation.error(Futures.unwrap(failure));
+      }
+      observation.stop();
+    });
   }
 
   /** Returns the unstarted observation of a call, or null if such calls are not traced. */

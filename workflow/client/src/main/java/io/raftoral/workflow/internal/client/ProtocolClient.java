@@ -1033,15 +1033,14 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   @Override
   public List<PausedType> pausedTypes() {
     return ask(new Request.AskQueues(PauseQueues.ALL), Answer.Queues.class).queues().stream()
-        .map(
-            queue ->
-                new PausedType(
-                    queue.name(),
-                    queue.createdAt(),
-                    queue.waiting(),
-                    !queue.paused(),
-                    queue.limits().rate(),
-                    queue.limits().period()))
+        .map(queue ->
+            new PausedType(
+                queue.name(),
+                queue.createdAt(),
+                queue.waiting(),
+                !queue.paused(),
+                queue.limits().rate(),
+                queue.limits().period()))
         .sorted(Comparator.comparing(PausedType::type))
         .toList();
   }

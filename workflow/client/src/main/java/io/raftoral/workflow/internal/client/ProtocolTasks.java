@@ -131,32 +131,27 @@ final class ProtocolTasks implements Tasks {
     Map<String, TaskStatus.ConnectedWorker> workers = new TreeMap<>();
     List<String> unresponsive = new ArrayList<>();
     Map<String, Integer> abandoned = new TreeMap<>();
-    answers.forEach(
-        (node, answer) -> {
-          Answer response = await(answer, deadline.leftMs());
-          if (response instanceof Answer.Refused refused
-              && refused.detail() == RefusalDetail.DENIED) {
-            throw refused.toException();
-          }
-          if (response instanceof Answer.OpenTasks open) {
-            open.abandoned().forEach((worker, count) -> abandoned.merge(worker, count, Math::max));
-            open.status()
-                .tasks()
-                .forEach(task -> tasks.merge(task.name(), task, ProtocolTasks::merge));
-            open.status()
-                .workers()
-                .forEach(worker -> workers.merge(worker.name(), worker, ProtocolTasks::merge));
-          } else {
-            unresponsive.add(node);
-          }
-        });
-    workers.replaceAll(
-        (name, worker) ->
-            new TaskStatus.ConnectedWorker(
-                name,
-                worker.tasks(),
-                worker.running() + abandoned.getOrDefault(name, 0),
-                worker.lastSeen()));
+    answers.forEach((node, answer) -> {
+      Answer response = await(answer, deadline.leftMs());
+      if (response instanceof Answer.Refused refused && refused.detail() == RefusalDetail.DENIED) {
+        throw refused.toException();
+      }
+      if (response instanceof Answer.OpenTasks open) {
+        open.abandoned().forEach((worker, count) -> abandoned.merge(worker, count, Math::max));
+        open.status().tasks().forEach(task -> tasks.merge(task.name(), task, ProtocolTasks::merge));
+        open.status()
+            .workers()
+            .forEach(worker -> workers.merge(worker.name(), worker, ProtocolTasks::merge));
+      } else {
+        unresponsive.add(node);
+      }
+    });
+    workers.replaceAll((name, worker) ->
+        new TaskStatus.ConnectedWorker(
+            name,
+            worker.tasks(),
+            worker.running() + abandoned.getOrDefault(name, 0),
+            worker.lastSeen()));
     return new TaskStatus(List.copyOf(tasks.values()), List.copyOf(workers.values()), unresponsive);
   }
 
@@ -166,14 +161,13 @@ final class ProtocolTasks implements Tasks {
     List<String> taskNames = TaskProtocol.checkNames(names);
     int count = Math.clamp(handlers, 0, TaskProtocol.MAX_CONCURRENCY);
     nodes(false)
-        .forEach(
-            (node, address) -> {
-              var ignored =
-                  requester.askNode(
-                      address,
-                      new Request.ReportAbandoned(node, worker, taskNames, count, hung),
-                      REQUEST_MS);
-            });
+        .forEach((node, address) -> {
+          var ignored =
+              requester.askNode(
+                  address,
+                  new Request.ReportAbandoned(node, worker, taskNames, count, hung),
+                  REQUEST_MS);
+        });
   }
 
   /**
@@ -245,10 +239,9 @@ final class ProtocolTasks implements Tasks {
     do {
       SortedMap<String, String> nodes = nodes(false);
       pollsByNode.keySet().retainAll(nodes.keySet());
-      nodes.forEach(
-          (node, address) ->
-              pollsByNode.computeIfAbsent(
-                  node, key -> poll(address, new Request.AwaitTasks(node, worker, taskNames))));
+      nodes.forEach((node, address) ->
+          pollsByNode.computeIfAbsent(
+              node, key -> poll(address, new Request.AwaitTasks(node, worker, taskNames))));
       var ignored =
           await(
               CompletableFuture.anyOf(pollsByNode.values().toArray(CompletableFuture<?>[]::new)),
@@ -345,17 +338,15 @@ final class ProtocolTasks implements Tasks {
     executions.forEach(each -> workflowIds.put(each.id(), each.effect().workflowId()));
     try {
       return executions.stream()
-          .map(
-              each ->
-                  new Execution(
-                      each.id(),
-                      Payloads.text(envelopes.open("the input of a task", each.input())),
-                      each.progress().length == 0
-                          ? null
-                          : Payloads.text(
-                              envelopes.open("the progress of a task", each.progress())),
-                      each.effect(EffectProgress.NONE, EffectCounts.NONE),
-                      lease))
+          .map(each ->
+              new Execution(
+                  each.id(),
+                  Payloads.text(envelopes.open("the input of a task", each.input())),
+                  each.progress().length == 0
+                      ? null
+                      : Payloads.text(envelopes.open("the progress of a task", each.progress())),
+                  each.effect(EffectProgress.NONE, EffectCounts.NONE),
+                  lease))
           .toList();
     } catch (PayloadException unreadable) {
       executions.forEach(each -> release(each.id()));
@@ -479,12 +470,11 @@ final class ProtocolTasks implements Tasks {
         return receipt;
       }
     }
-    nodes.forEach(
-        (other, address) -> {
-          if (!other.equals(node)) {
-            receipts.add(send(report, other, address));
-          }
-        });
+    nodes.forEach((other, address) -> {
+      if (!other.equals(node)) {
+        receipts.add(send(report, other, address));
+      }
+    });
     return awaitVerdict(receipts);
   }
 
@@ -496,11 +486,10 @@ final class ProtocolTasks implements Tasks {
     return requester
         .askNode(address, request, REQUEST_MS)
         .exceptionallyCompose(failure -> requester.askNode(address, request, REQUEST_MS))
-        .handle(
-            (answer, failure) ->
-                answer instanceof Answer.TaskBatch batch
-                    ? batch.rejections().getOrDefault(report.execution(), ACCEPTED)
-                    : TaskProtocol.RETRY);
+        .handle((answer, failure) ->
+            answer instanceof Answer.TaskBatch batch
+                ? batch.rejections().getOrDefault(report.execution(), ACCEPTED)
+                : TaskProtocol.RETRY);
   }
 
   /**

@@ -86,25 +86,23 @@ final class QueueMessages {
               queue.getBegunPerSecond(),
               queue.hasOldestMs() ? Instant.ofEpochMilli(queue.getOldestMs()) : null,
               queue.getPlacesList().stream()
-                  .map(
-                      permit ->
-                          new QueuePlace(
-                              permit.getWorkflowId(),
-                              permit.getRun(),
-                              permit.getEffect(),
-                              permit.getKey(),
-                              Instant.ofEpochMilli(permit.getSinceMs())))
+                  .map(permit ->
+                      new QueuePlace(
+                          permit.getWorkflowId(),
+                          permit.getRun(),
+                          permit.getEffect(),
+                          permit.getKey(),
+                          Instant.ofEpochMilli(permit.getSinceMs())))
                   .toList(),
               queue.getWaitsList().stream()
-                  .map(
-                      wait ->
-                          new QueueWait(
-                              wait.getWorkflowId(),
-                              wait.getRun(),
-                              wait.getEffect(),
-                              wait.getKey(),
-                              wait.getPriority(),
-                              Instant.ofEpochMilli(wait.getSinceMs())))
+                  .map(wait ->
+                      new QueueWait(
+                          wait.getWorkflowId(),
+                          wait.getRun(),
+                          wait.getEffect(),
+                          wait.getKey(),
+                          wait.getPriority(),
+                          Instant.ofEpochMilli(wait.getSinceMs())))
                   .toList(),
               queue.getRevision()));
     }

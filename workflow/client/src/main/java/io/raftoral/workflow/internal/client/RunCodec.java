@@ -194,21 +194,19 @@ final class RunCodec {
             .setExamined(page.examined())
             .setIndex(ClusterCodec.encode(page.index()));
     page.matches()
-        .forEach(
-            match -> {
-              ClientProto.Match.Builder matchBuilder =
-                  ClientProto.Match.newBuilder()
-                      .setRun(encode(match.run()))
-                      .setParent(match.parent())
-                      .setFailure(match.failure());
-              match
-                  .values()
-                  .forEach(
-                      (name, json) ->
-                          matchBuilder.addValues(
-                              ClientProto.Variable.newBuilder().setName(name).setValueJson(json)));
-              out.addMatches(matchBuilder);
-            });
+        .forEach(match -> {
+          ClientProto.Match.Builder matchBuilder =
+              ClientProto.Match.newBuilder()
+                  .setRun(encode(match.run()))
+                  .setParent(match.parent())
+                  .setFailure(match.failure());
+          match
+              .values()
+              .forEach((name, json) ->
+                  matchBuilder.addValues(
+                      ClientProto.Variable.newBuilder().setName(name).setValueJson(json)));
+          out.addMatches(matchBuilder);
+        });
     for (RunMatches.Group group : page.groups()) {
       out.addGroups(
           ClientProto.RunGroup.newBuilder()
@@ -219,12 +217,11 @@ final class RunCodec {
               .setTookMs(group.tookMs()));
     }
     page.failures()
-        .forEach(
-            count ->
-                out.addFailures(
-                    ClientProto.FailureCount.newBuilder()
-                        .setFailure(count.failure())
-                        .setRuns(count.runs())));
+        .forEach(count ->
+            out.addFailures(
+                ClientProto.FailureCount.newBuilder()
+                    .setFailure(count.failure())
+                    .setRuns(count.runs())));
     return out.build();
   }
 
@@ -240,14 +237,13 @@ final class RunCodec {
                 .map(count -> new RunMatches.FailureCount(count.getFailure(), count.getRuns()))
                 .toList(),
             in.getGroupsList().stream()
-                .map(
-                    group ->
-                        new RunMatches.Group(
-                            group.getValue(),
-                            group.getRuns(),
-                            group.getOpen(),
-                            group.getFailed(),
-                            group.getTookMs()))
+                .map(group ->
+                    new RunMatches.Group(
+                        group.getValue(),
+                        group.getRuns(),
+                        group.getOpen(),
+                        group.getFailed(),
+                        group.getTookMs()))
                 .toList());
     return ifConditionsKnown(in.getKnows(), new Answer.Matches(page));
   }
@@ -337,10 +333,8 @@ final class RunCodec {
     }
     description
         .variables()
-        .forEach(
-            (name, value) ->
-                out.addVariables(
-                    ClientProto.Variable.newBuilder().setName(name).setValueJson(value)));
+        .forEach((name, value) ->
+            out.addVariables(ClientProto.Variable.newBuilder().setName(name).setValueJson(value)));
     for (RunDescription.Checkpoint checkpoint : description.journal()) {
       out.addJournal(
           ClientProto.Checkpoint.newBuilder()
@@ -404,13 +398,12 @@ final class RunCodec {
         in.getParent(),
         in.hasOwner() ? in.getOwner() : null,
         in.getActionsList().stream()
-            .map(
-                action ->
-                    new RunAction(
-                        Instant.ofEpochMilli(action.getAtMs()),
-                        action.getKind(),
-                        action.getAbout(),
-                        action.getBy()))
+            .map(action ->
+                new RunAction(
+                    Instant.ofEpochMilli(action.getAtMs()),
+                    action.getKind(),
+                    action.getAbout(),
+                    action.getBy()))
             .toList());
   }
 
@@ -557,10 +550,8 @@ final class RunCodec {
                   RunReplica.State.class, replica.getState(), RunReplica.State.UNKNOWN),
               replica.hasProblem() ? problem(replica.getProblem()) : null,
               replica.getThreadsList().stream()
-                  .map(
-                      thread ->
-                          new RunThread(
-                              WireCodec.decode(thread.getActivity()), thread.getStackList()))
+                  .map(thread ->
+                      new RunThread(WireCodec.decode(thread.getActivity()), thread.getStackList()))
                   .toList(),
               replica.getPosition()));
     }

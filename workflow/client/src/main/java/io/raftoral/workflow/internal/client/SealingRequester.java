@@ -257,14 +257,13 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
       case Answer.Replicas replicas ->
           new Answer.Replicas(
               replicas.replicas().stream()
-                  .map(
-                      replica ->
-                          new RunReplica(
-                              replica.node(),
-                              replica.state(),
-                              shown(envelopes, replica.problem()),
-                              replica.threads(),
-                              replica.position()))
+                  .map(replica ->
+                      new RunReplica(
+                          replica.node(),
+                          replica.state(),
+                          shown(envelopes, replica.problem()),
+                          replica.threads(),
+                          replica.position()))
                   .toList());
       case Answer.Schedules schedules ->
           new Answer.Schedules(
@@ -294,18 +293,17 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   private HistoryPage shown(HistoryPage page) {
     return new HistoryPage(
         page.entries().stream()
-            .map(
-                entry ->
-                    new HistoryEntry(
-                        entry.branch(),
-                        entry.position(),
-                        entry.time(),
-                        entry.kind(),
-                        entry.name(),
-                        envelopes.show(entry.value()),
-                        entry.term(),
-                        entry.key(),
-                        envelopes.show(entry.input())))
+            .map(entry ->
+                new HistoryEntry(
+                    entry.branch(),
+                    entry.position(),
+                    entry.time(),
+                    entry.kind(),
+                    entry.name(),
+                    envelopes.show(entry.value()),
+                    entry.term(),
+                    entry.key(),
+                    envelopes.show(entry.input())))
             .toList(),
         page.nextPageToken());
   }
@@ -313,13 +311,12 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   private RunMatches shown(RunMatches page) {
     return new RunMatches(
         page.matches().stream()
-            .map(
-                match ->
-                    new RunMatches.Match(
-                        shown(envelopes, match.run()),
-                        match.parent(),
-                        envelopes.showText(match.failure()),
-                        match.values()))
+            .map(match ->
+                new RunMatches.Match(
+                    shown(envelopes, match.run()),
+                    match.parent(),
+                    envelopes.showText(match.failure()),
+                    match.values()))
             .toList(),
         page.nextPageToken(),
         page.total(),
@@ -341,14 +338,13 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         text(envelopes, run.failureMessage()),
         variables,
         run.journal().stream()
-            .map(
-                each ->
-                    new RunDescription.Checkpoint(
-                        each.position(),
-                        each.kind(),
-                        each.name(),
-                        envelopes.show(each.value()),
-                        each.term()))
+            .map(each ->
+                new RunDescription.Checkpoint(
+                    each.position(),
+                    each.kind(),
+                    each.name(),
+                    envelopes.show(each.value()),
+                    each.term()))
             .toList(),
         text(envelopes, run.problem()),
         text(envelopes, run.failureTrace()),
@@ -356,10 +352,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         run.headers(),
         run.previous(),
         run.divergences().stream()
-            .map(
-                each ->
-                    new RunDivergence(
-                        each.node(), each.at(), shownProblem(envelopes, each.problem())))
+            .map(each ->
+                new RunDivergence(each.node(), each.at(), shownProblem(envelopes, each.problem())))
             .toList(),
         run.signals(),
         run.parent(),

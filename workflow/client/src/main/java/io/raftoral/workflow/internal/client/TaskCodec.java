@@ -153,13 +153,12 @@ final class TaskCodec {
     batch.executions().forEach(execution -> out.addExecutions(encode(execution)));
     batch
         .rejections()
-        .forEach(
-            (execution, receipt) ->
-                out.addRejections(
-                    ClientProto.TaskBatch.Rejection.newBuilder()
-                        .setExecution(execution)
-                        .setVerdict(verdictName(receipt))
-                        .setMessage(receipt.message())));
+        .forEach((execution, receipt) ->
+            out.addRejections(
+                ClientProto.TaskBatch.Rejection.newBuilder()
+                    .setExecution(execution)
+                    .setVerdict(verdictName(receipt))
+                    .setMessage(receipt.message())));
     return out.build();
   }
 

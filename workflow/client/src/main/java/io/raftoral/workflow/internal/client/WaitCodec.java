@@ -78,9 +78,8 @@ final class WaitCodec {
   static Answer.EndedWaits decode(ClientProto.EndedWaits in) {
     return new Answer.EndedWaits(
         in.getEntriesList().stream()
-            .map(
-                entry ->
-                    new Answer.EndedWaits.Entry(entry.getNumber(), entry.getReply().toByteArray()))
+            .map(entry ->
+                new Answer.EndedWaits.Entry(entry.getNumber(), entry.getReply().toByteArray()))
             .toList());
   }
 

@@ -149,12 +149,11 @@ final class WaitDiagnosis {
     }
     boolean isRunnableOrEnded =
         response.replicas().stream()
-            .anyMatch(
-                replica ->
-                    switch (replica.state()) {
-                      case ACTIVE, ASLEEP, ENDED -> true;
-                      case BLOCKED, SHADOW, COLD, UNKNOWN, UNREACHABLE -> false;
-                    });
+            .anyMatch(replica ->
+                switch (replica.state()) {
+                  case ACTIVE, ASLEEP, ENDED -> true;
+                  case BLOCKED, SHADOW, COLD, UNKNOWN, UNREACHABLE -> false;
+                });
     if (!isRunnableOrEnded
         && response.replicas().stream().allMatch(replica -> replica.problem() == null)
         && requester.ask(new Request.Describe(id), deadline) instanceof Answer.Described run

@@ -209,11 +209,9 @@ final class WaitSession {
   private CompletableFuture<Answer> send(HostPort target, Request request) {
     return sender
         .apply(target, request)
-        .exceptionally(
-            failure ->
-                new Answer.Refused(
-                    Answer.Refusal.UNAVAILABLE,
-                    String.valueOf(Futures.unwrap(failure).getMessage())));
+        .exceptionally(failure ->
+            new Answer.Refused(
+                Answer.Refusal.UNAVAILABLE, String.valueOf(Futures.unwrap(failure).getMessage())));
   }
 
   private synchronized Request.@Nullable UpdateWaits nextUpdate(
@@ -223,10 +221,8 @@ final class WaitSession {
     }
     List<Request.UpdateWaits.Added> added =
         takeBatch(unsent).stream()
-            .map(
-                entry ->
-                    new Request.UpdateWaits.Added(
-                        entry.number, entry.request, entry.deadline.leftMs()))
+            .map(entry ->
+                new Request.UpdateWaits.Added(entry.number, entry.request, entry.deadline.leftMs()))
             .toList();
     return new Request.UpdateWaits(id, opens, previousSessionId, added, takeBatch(abandoned));
   }

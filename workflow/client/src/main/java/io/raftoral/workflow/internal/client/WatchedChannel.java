@@ -115,13 +115,12 @@ public final class WatchedChannel implements RequestChannel {
     long next = nextCheckNanos.get();
     if ((next == NEVER || dueNanos - next < 0) && nextCheckNanos.compareAndSet(next, dueNanos)) {
       CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, Runnable::run)
-          .execute(
-              () -> {
-                // Skip this check if an earlier one has replaced it.
-                if (nextCheckNanos.compareAndSet(dueNanos, NEVER)) {
-                  checkLiveness();
-                }
-              });
+          .execute(() -> {
+            // Skip this check if an earlier one has replaced it.
+            if (nextCheckNanos.compareAndSet(dueNanos, NEVER)) {
+              checkLiveness();
+            }
+          });
     }
   }
 

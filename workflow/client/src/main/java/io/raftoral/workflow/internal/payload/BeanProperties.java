@@ -150,12 +150,11 @@ public record BeanProperties(
   /** Returns the properties of a JSON object with aliases resolved, and without ignored names. */
   Map<String, Object> resolve(Map<String, Object> stored) {
     Map<String, Object> resolved = new TreeMap<>();
-    stored.forEach(
-        (name, value) -> {
-          if (!ignored.contains(name)) {
-            resolved.put(aliases.getOrDefault(name, name), value);
-          }
-        });
+    stored.forEach((name, value) -> {
+      if (!ignored.contains(name)) {
+        resolved.put(aliases.getOrDefault(name, name), value);
+      }
+    });
     return resolved;
   }
 

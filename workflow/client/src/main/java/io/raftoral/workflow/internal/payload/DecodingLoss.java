@@ -154,13 +154,12 @@ public final class DecodingLoss {
       compareNames(pointer, bean, resolved, reencoded);
       BeanProperties.of(bean)
           .types()
-          .forEach(
-              (name, type) ->
-                  checkConversion(
-                      new Conversion(BeanProperties.nameOf(bean), name),
-                      type,
-                      resolved.get(name),
-                      reencoded.get(name)));
+          .forEach((name, type) ->
+              checkConversion(
+                  new Conversion(BeanProperties.nameOf(bean), name),
+                  type,
+                  resolved.get(name),
+                  reencoded.get(name)));
     }
     resolved.forEach(
         (name, value) -> compare(pointer.appendProperty(name), value, reencoded.get(name)));
@@ -200,44 +199,42 @@ public final class DecodingLoss {
     }
     List<String> absent = declared.stream().filter(name -> !stored.containsKey(name)).toList();
     absent.forEach(name -> remember(missing, new Property(pointer + "/", bean, name)));
-    stored.forEach(
-        (name, value) -> {
-          boolean survives =
-              declared.contains(name)
-                  || reencoded.containsKey(name)
-                  || name.equals(ImpliedAnnotations.PROPERTY)
-                  || value.equals(JsonTrees.NULL)
-                  || absent.stream().anyMatch(other -> value.equals(reencoded.get(other)));
-          if (survives) {
-            return;
-          }
-          remember(lost, new Property(pointer + "/", bean, name));
-          List<String> candidates =
-              absent.stream()
-                  .filter(
-                      other ->
-                          wasDeclared.test(new Rename(BeanProperties.nameOf(bean), name, other)))
-                  .toList();
-          if (!candidates.isEmpty()) {
-            problem =
-                String.format(
-                    Locale.ROOT,
-                    "the JSON has \"%1$s\", but %2$s has %3$s instead. If it was renamed, annotate it with @JsonProperty(\"%1$s\") or @JsonAlias(\"%1$s\"); if it was removed, annotate the class with @JsonIgnoreProperties(\"%1$s\")",
-                    name,
-                    bean.getSimpleName(),
-                    candidates);
-          } else if (problem == null
-              && !absent.isEmpty()
-              && wasDeclared.test(new Replacement(BeanProperties.nameOf(bean), stored.keySet()))) {
-            problem =
-                String.format(
-                    Locale.ROOT,
-                    "the JSON was written from another class: it has \"%s\", but %s has %s instead. Restore the type, or register a new version",
-                    name,
-                    bean.getSimpleName(),
-                    absent);
-          }
-        });
+    stored.forEach((name, value) -> {
+      boolean survives =
+          declared.contains(name)
+              || reencoded.containsKey(name)
+              || name.equals(ImpliedAnnotations.PROPERTY)
+              || value.equals(JsonTrees.NULL)
+              || absent.stream().anyMatch(other -> value.equals(reencoded.get(other)));
+      if (survives) {
+        return;
+      }
+      remember(lost, new Property(pointer + "/", bean, name));
+      List<String> candidates =
+          absent.stream()
+              .filter(
+                  other -> wasDeclared.test(new Rename(BeanProperties.nameOf(bean), name, other)))
+              .toList();
+      if (!candidates.isEmpty()) {
+        problem =
+            String.format(
+                Locale.ROOT,
+                "the JSON has \"%1$s\", but %2$s has %3$s instead. If it was renamed, annotate it with @JsonProperty(\"%1$s\") or @JsonAlias(\"%1$s\"); if it was removed, annotate the class with @JsonIgnoreProperties(\"%1$s\")",
+                name,
+                bean.getSimpleName(),
+                candidates);
+      } else if (problem == null
+          && !absent.isEmpty()
+          && wasDeclared.test(new Replacement(BeanProperties.nameOf(bean), stored.keySet()))) {
+        problem =
+            String.format(
+                Locale.ROOT,
+                "the JSON was written from another class: it has \"%s\", but %s has %s instead. Restore the type, or register a new version",
+                name,
+                bean.getSimpleName(),
+                absent);
+      }
+    });
   }
 
   private static void remember(List<Property> properties, Property property) {

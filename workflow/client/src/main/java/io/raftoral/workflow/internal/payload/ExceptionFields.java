@@ -101,12 +101,11 @@ public final class ExceptionFields {
     Map<String, String> kept = new TreeMap<>(json);
     try {
       fields(type)
-          .forEach(
-              (name, field) -> {
-                if (!field.trySetAccessible()) {
-                  kept.replace(name, OMITTED);
-                }
-              });
+          .forEach((name, field) -> {
+            if (!field.trySetAccessible()) {
+              kept.replace(name, OMITTED);
+            }
+          });
     } catch (RuntimeException | LinkageError notSerializable) {
       // Rebuilding fails for the same reason.
     }
@@ -168,15 +167,14 @@ public final class ExceptionFields {
       Payloads payloads) {
     Map<String, String> own = new TreeMap<>();
     fields(type)
-        .forEach(
-            (name, field) -> {
-              // A subclass may hide the field.
-              String recorded =
-                  json.getOrDefault(
-                      field.getDeclaringClass().getSimpleName() + "." + name,
-                      json.getOrDefault(name, OMITTED));
-              own.put(name, isStorable(field) ? recorded : OMITTED);
-            });
+        .forEach((name, field) -> {
+          // A subclass may hide the field.
+          String recorded =
+              json.getOrDefault(
+                  field.getDeclaringClass().getSimpleName() + "." + name,
+                  json.getOrDefault(name, OMITTED));
+          own.put(name, isStorable(field) ? recorded : OMITTED);
+        });
     json.forEach(own::putIfAbsent);
     own.values().removeIf(OMITTED::equals);
     return make(type, message, own, payloads, true);
@@ -200,15 +198,14 @@ public final class ExceptionFields {
         return null;
       }
       Map<Field, Object> values = new LinkedHashMap<>();
-      fields.forEach(
-          (name, field) -> {
-            String recorded = json.get(name);
-            Object value =
-                recorded == null ? null : fromJson(payloads, field.getGenericType(), recorded);
-            if (value != null) {
-              values.put(field, value);
-            }
-          });
+      fields.forEach((name, field) -> {
+        String recorded = json.get(name);
+        Object value =
+            recorded == null ? null : fromJson(payloads, field.getGenericType(), recorded);
+        if (value != null) {
+          values.put(field, value);
+        }
+      });
       if (!isSql(type)) {
         return create(type, values, platform.getDeclaredConstructor(String.class), message);
       }

@@ -45,12 +45,11 @@ final class ExceptionGetters {
   static boolean match(Throwable value, Map<String, Object> stored) {
     return properties(value.getClass()).stream()
         .filter(each -> stored.containsKey(each.getName()))
-        .allMatch(
-            each -> {
-              String json = encode(each, value, true);
-              return json != null
-                  && JsonTrees.parse(Payloads.bytes(json)).equals(stored.get(each.getName()));
-            });
+        .allMatch(each -> {
+          String json = encode(each, value, true);
+          return json != null
+              && JsonTrees.parse(Payloads.bytes(json)).equals(stored.get(each.getName()));
+        });
   }
 
   private static @Nullable String encode(

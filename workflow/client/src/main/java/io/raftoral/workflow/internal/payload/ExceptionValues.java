@@ -116,9 +116,8 @@ final class ExceptionValues {
                           type.getDeclaredConstructors())
                       .flatMap(Stream::of)
                       .flatMap(each -> Stream.of(each.getAnnotations()))
-                      .anyMatch(
-                          each ->
-                              each.annotationType().isAnnotationPresent(JacksonAnnotation.class)));
+                      .anyMatch(each ->
+                          each.annotationType().isAnnotationPresent(JacksonAnnotation.class)));
     }
   }
 
@@ -390,14 +389,13 @@ final class ExceptionValues {
               ? Set.of()
               : ExceptionFields.ignoredByAnnotations(value.getClass());
       ExceptionFields.of(value)
-          .forEach(
-              (name, json) -> {
-                boolean isTaken =
-                    RESERVED.contains(name) || !json.equals(properties.getOrDefault(name, json));
-                if (!seen.asBeans && !ignored.contains(name) && !hidden.contains(name)) {
-                  properties.put(isTaken ? "." + name : name, json);
-                }
-              });
+          .forEach((name, json) -> {
+            boolean isTaken =
+                RESERVED.contains(name) || !json.equals(properties.getOrDefault(name, json));
+            if (!seen.asBeans && !ignored.contains(name) && !hidden.contains(name)) {
+              properties.put(isTaken ? "." + name : name, json);
+            }
+          });
       properties.forEach((name, json) -> generator.writeName(name).writeRawValue(json));
       generator.writeName(CAUSE);
       Optional.ofNullable(value.getCause())
@@ -414,13 +412,12 @@ final class ExceptionValues {
           Stream.of(value.getStackTrace())
               .filter(ApplicationFrames::isApplicationLine)
               .limit(isStackless ? 0 : MAX_FRAMES)
-              .map(
-                  each ->
-                      new Frame(
-                          ApplicationFrames.withOriginalNames(each.getClassName()),
-                          each.getFileName(),
-                          each.getLineNumber(),
-                          each.getMethodName()))
+              .map(each ->
+                  new Frame(
+                      ApplicationFrames.withOriginalNames(each.getClassName()),
+                      each.getFileName(),
+                      each.getLineNumber(),
+                      each.getMethodName()))
               .toList(),
           generator);
     }
@@ -542,12 +539,11 @@ final class ExceptionValues {
 
     private static Map<String, String> fields(Map<String, Object> properties) {
       Map<String, String> fields = new TreeMap<>();
-      properties.forEach(
-          (key, value) -> {
-            if (!RESERVED.contains(key) && !properties.containsKey("." + key)) {
-              fields.put(key.replaceFirst("^[.]", ""), Payloads.text(JsonTrees.write(value)));
-            }
-          });
+      properties.forEach((key, value) -> {
+        if (!RESERVED.contains(key) && !properties.containsKey("." + key)) {
+          fields.put(key.replaceFirst("^[.]", ""), Payloads.text(JsonTrees.write(value)));
+        }
+      });
       return fields;
     }
 

@@ -32,15 +32,14 @@ public final class FieldReaders {
       for (MethodModel method : ClassFile.of().parse(file).methods()) {
         if (method.code().stream()
             .flatMap(CodeModel::elementStream)
-            .anyMatch(
-                each ->
-                    each instanceof FieldInstruction use
-                        && use.opcode() == Opcode.GETFIELD
-                        && use.name().equalsString(field.getName())
-                        && use.owner()
-                            .asSymbol()
-                            .descriptorString()
-                            .equals(owner.descriptorString()))) {
+            .anyMatch(each ->
+                each instanceof FieldInstruction use
+                    && use.opcode() == Opcode.GETFIELD
+                    && use.name().equalsString(field.getName())
+                    && use.owner()
+                        .asSymbol()
+                        .descriptorString()
+                        .equals(owner.descriptorString()))) {
           readers.add(method.methodName().stringValue());
         }
       }

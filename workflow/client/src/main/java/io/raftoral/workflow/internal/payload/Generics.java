@@ -77,11 +77,10 @@ public final class Generics {
     Class<?> in = method.getDeclaringClass();
     List<Method> overloads =
         methods(in)
-            .filter(
-                each ->
-                    each.getName().equals(method.getName())
-                        && !each.isBridge()
-                        && !Modifier.isPrivate(each.getModifiers()))
+            .filter(each ->
+                each.getName().equals(method.getName())
+                    && !each.isBridge()
+                    && !Modifier.isPrivate(each.getModifiers()))
             .toList();
     Function<Method, List<Type>> parameters =
         each ->

@@ -236,10 +236,9 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     for (Class<?> each = type; each != null && each != Object.class; each = each.getSuperclass()) {
       hasFields |=
           Arrays.stream(each.getDeclaredFields())
-              .anyMatch(
-                  field ->
-                      !Modifier.isStatic(field.getModifiers())
-                          && !Modifier.isTransient(field.getModifiers()));
+              .anyMatch(field ->
+                  !Modifier.isStatic(field.getModifiers())
+                      && !Modifier.isTransient(field.getModifiers()));
     }
     return hasFields
         && Arrays.stream(type.getFields())

@@ -57,9 +57,8 @@ final class ImpliedCreators extends NopAnnotationIntrospector {
     }
     List<String> setters =
         Stream.of(builder.getMethods())
-            .filter(
-                each ->
-                    each.getParameterCount() == 1 && each.getReturnType().isAssignableFrom(builder))
+            .filter(each ->
+                each.getParameterCount() == 1 && each.getReturnType().isAssignableFrom(builder))
             .map(Method::getName)
             .toList();
     String prefix =
@@ -87,10 +86,9 @@ final class ImpliedCreators extends NopAnnotationIntrospector {
     type.fields().forEach(field -> fields.add(field.getName()));
     List<PotentialCreator> matching =
         constructors.stream()
-            .filter(
-                each ->
-                    Stream.of(((Constructor<?>) each.creator().getMember()).getParameters())
-                        .allMatch(parameter -> fields.contains(parameter.getName())))
+            .filter(each ->
+                Stream.of(((Constructor<?>) each.creator().getMember()).getParameters())
+                    .allMatch(parameter -> fields.contains(parameter.getName())))
             .sorted(Comparator.comparingInt(PotentialCreator::paramCount).reversed())
             .toList();
     boolean isAmbiguous =
@@ -114,11 +112,10 @@ final class ImpliedCreators extends NopAnnotationIntrospector {
         && Stream.of(builder.getDeclaredConstructors())
             .anyMatch(each -> each.getParameterCount() == 0)
         && Stream.of(builder.getDeclaredMethods())
-            .anyMatch(
-                each ->
-                    each.getName().equals("build")
-                        && each.getParameterCount() == 0
-                        && each.getReturnType() == type);
+            .anyMatch(each ->
+                each.getName().equals("build")
+                    && each.getParameterCount() == 0
+                    && each.getReturnType() == type);
   }
 
   /**

@@ -85,10 +85,9 @@ final class LostState {
           return isPlainRecord(type)
               ? Optional.of(
                   BeanFields.of(type).state().stream()
-                      .filter(
-                          field ->
-                              mayHoldBean(field.getType(), new HashSet<>())
-                                  && field.getAnnotated().trySetAccessible())
+                      .filter(field ->
+                          mayHoldBean(field.getType(), new HashSet<>())
+                              && field.getAnnotated().trySetAccessible())
                       .toList())
               : Optional.empty();
         }
@@ -395,22 +394,20 @@ final class LostState {
   private List<?> ordered(Object original, Object container, Collection<?> elements) {
     if (container instanceof Map<?, ?> map) {
       return map.entrySet().stream()
-          .map(
-              entry ->
-                  Map.entry(
-                      text(Collections.singletonMap(entry.getKey(), 0)),
-                      Optional.ofNullable(entry.getValue())))
+          .map(entry ->
+              Map.entry(
+                  text(Collections.singletonMap(entry.getKey(), 0)),
+                  Optional.ofNullable(entry.getValue())))
           .sorted(Map.Entry.comparingByKey())
           .flatMap(entry -> Stream.of(entry.getKey(), entry.getValue().orElse(null)))
           .toList();
     }
     return original instanceof Set
         ? elements.stream()
-            .map(
-                element ->
-                    Map.entry(
-                        text(element, payloads.has(Codec.Capability.STABLE_SETS)),
-                        Optional.ofNullable(element)))
+            .map(element ->
+                Map.entry(
+                    text(element, payloads.has(Codec.Capability.STABLE_SETS)),
+                    Optional.ofNullable(element)))
             .sorted(Map.Entry.comparingByKey())
             .map(Map.Entry::getValue)
             .toList()

@@ -128,31 +128,29 @@ public final class PropertyNames {
   private boolean checkObject(JavaType type, Declared bean, Map<String, Object> object) {
     Set<String> present = new TreeSet<>();
     Set<String> unknown = new TreeSet<>();
-    object.forEach(
-        (name, value) -> {
-          SettableBeanProperty property = bean.properties.get(name);
-          if (property != null) {
-            present.add(property.getName());
-            if (!isCustomized(property)) {
-              visit(property.getType(), value);
-            }
-          } else if (BeanProperties.of(type.getRawClass()).setterless().contains(name)) {
-            present.add(name);
-          } else if (!bean.ignored.contains(name) && !name.equals(ImpliedAnnotations.PROPERTY)) {
-            unknown.add(name);
-          }
-        });
+    object.forEach((name, value) -> {
+      SettableBeanProperty property = bean.properties.get(name);
+      if (property != null) {
+        present.add(property.getName());
+        if (!isCustomized(property)) {
+          visit(property.getType(), value);
+        }
+      } else if (BeanProperties.of(type.getRawClass()).setterless().contains(name)) {
+        present.add(name);
+      } else if (!bean.ignored.contains(name) && !name.equals(ImpliedAnnotations.PROPERTY)) {
+        unknown.add(name);
+      }
+    });
     boolean blank = present.isEmpty() && !bean.open;
     if (unknown.isEmpty()) {
       return blank;
     }
     Map<String, String> missing = new HashMap<>();
-    bean.properties.forEach(
-        (name, property) -> {
-          if (!present.contains(property.getName())) {
-            missing.put(normalize(name), property.getName());
-          }
-        });
+    bean.properties.forEach((name, property) -> {
+      if (!present.contains(property.getName())) {
+        missing.put(normalize(name), property.getName());
+      }
+    });
     String className = type.getRawClass().getSimpleName();
     for (String name : unknown) {
       String expected = missing.get(normalize(name));
@@ -210,13 +208,12 @@ public final class PropertyNames {
     Map<String, SettableBeanProperty> properties = new TreeMap<>();
     reader
         .properties()
-        .forEachRemaining(
-            property -> {
-              properties.put(property.getName(), property);
-              property
-                  .findAliases(context.getConfig())
-                  .forEach(alias -> properties.putIfAbsent(alias.getSimpleName(), property));
-            });
+        .forEachRemaining(property -> {
+          properties.put(property.getName(), property);
+          property
+              .findAliases(context.getConfig())
+              .forEach(alias -> properties.putIfAbsent(alias.getSimpleName(), property));
+        });
     BeanDescription bean = context.introspectBeanDescription(type);
     JsonIgnoreProperties ignore = bean.getClassInfo().getAnnotation(JsonIgnoreProperties.class);
     TypeDeserializer subtypes = context.findTypeDeserializer(type);
@@ -225,11 +222,10 @@ public final class PropertyNames {
             || bean.findAnySetterAccessor() != null
             || bean.findProperties().stream()
                 .map(BeanPropertyDefinition::getPrimaryMember)
-                .anyMatch(
-                    member ->
-                        member != null
-                            && (member.hasAnnotation(JsonUnwrapped.class)
-                                || member.hasAnnotation(JsonAnySetter.class)));
+                .anyMatch(member ->
+                    member != null
+                        && (member.hasAnnotation(JsonUnwrapped.class)
+                            || member.hasAnnotation(JsonAnySetter.class)));
     Set<String> ignored = new TreeSet<>(BeanProperties.of(type.getRawClass()).ignored());
     // A Java worker also writes the properties that have only a getter.
     bean.findProperties().stream()

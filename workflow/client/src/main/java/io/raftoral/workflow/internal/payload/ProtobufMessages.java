@@ -163,11 +163,10 @@ final class ProtobufMessages {
       for (String name : List.copyOf(properties.keySet())) {
         FieldDescriptor field =
             message.getFields().stream()
-                .filter(
-                    each ->
-                        isMap
-                            ? each.getName().equals("value")
-                            : each.getJsonName().equals(name) || each.getName().equals(name))
+                .filter(each ->
+                    isMap
+                        ? each.getName().equals("value")
+                        : each.getJsonName().equals(name) || each.getName().equals(name))
                 .findFirst()
                 .orElse(null);
         if (field == null && context.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)) {

@@ -115,10 +115,9 @@ final class RoundTripCheck {
     }
     return Stream.<AnnotatedElement>concat(
                 Arrays.stream(type.getMethods()), Arrays.stream(type.getDeclaredFields()))
-            .anyMatch(
-                each ->
-                    each.isAnnotationPresent(JsonKey.class)
-                        || each.isAnnotationPresent(JsonValue.class))
+            .anyMatch(each ->
+                each.isAnnotationPresent(JsonKey.class)
+                    || each.isAnnotationPresent(JsonValue.class))
         || declaresToString(type);
   }
 

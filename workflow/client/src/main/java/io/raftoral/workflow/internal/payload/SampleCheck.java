@@ -76,19 +76,17 @@ final class SampleCheck {
   private boolean isChangeDeclared(String name, Object sample, Object copy) {
     return payloads.has(Capability.LOSSLESS)
         && BeanFields.of(sample.getClass()).state().stream()
-            .anyMatch(
-                field ->
-                    field.getName().equals(name)
-                        && field.getAnnotated().trySetAccessible()
-                        && DeclaredChanges.explain(
-                            field, sample, copy, payloads.has(Capability.STABLE_SETS)));
+            .anyMatch(field ->
+                field.getName().equals(name)
+                    && field.getAnnotated().trySetAccessible()
+                    && DeclaredChanges.explain(
+                        field, sample, copy, payloads.has(Capability.STABLE_SETS)));
   }
 
   private boolean isAnyMasked(List<String> names, Object sample) {
     return payloads.has(Capability.LOSSLESS)
         && BeanFields.of(sample.getClass()).state().stream()
-            .anyMatch(
-                field ->
-                    names.contains(field.getName()) && DeclaredChanges.isMasked(field, sample));
+            .anyMatch(field ->
+                names.contains(field.getName()) && DeclaredChanges.isMasked(field, sample));
   }
 }

@@ -110,9 +110,8 @@ final class SetterlessProperties extends DelegatingDeserializer {
       }
       // A setter or creator may read a property under an alias.
       bean.properties()
-          .forEachRemaining(
-              each ->
-                  each.findAliases(config).forEach(alias -> skipped.remove(alias.getSimpleName())));
+          .forEachRemaining(each ->
+              each.findAliases(config).forEach(alias -> skipped.remove(alias.getSimpleName())));
       return skipped.isEmpty() ? bean : new SetterlessProperties(bean, fields, skipped);
     }
   }
@@ -162,16 +161,15 @@ final class SetterlessProperties extends DelegatingDeserializer {
     }
     // Getters without a field of their name come last, because they may be derived from the others.
     for (boolean hasField : new boolean[] {true, false}) {
-      skipped.forEach(
-          (property, json) -> {
-            try {
-              if (property.hasField() == hasField && !returns(bean, property, json)) {
-                restore(bean, property, json, context);
-              }
-            } catch (JacksonException failed) {
-              throw failed.prependPath(bean, property.getName());
-            }
-          });
+      skipped.forEach((property, json) -> {
+        try {
+          if (property.hasField() == hasField && !returns(bean, property, json)) {
+            restore(bean, property, json, context);
+          }
+        } catch (JacksonException failed) {
+          throw failed.prependPath(bean, property.getName());
+        }
+      });
     }
     return bean;
   }

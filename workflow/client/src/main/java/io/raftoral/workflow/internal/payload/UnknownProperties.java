@@ -94,15 +94,14 @@ public final class UnknownProperties {
     Map<String, Object> properties = JsonTrees.properties(value);
     Map<String, Object> others = JsonTrees.properties(other);
     if (properties != null && others != null) {
-      properties.forEach(
-          (name, each) -> {
-            Object counterpart = others.get(name);
-            if (counterpart == null) {
-              found.add(prefix + name);
-            } else {
-              collectPaths(prefix + name + ".", each, counterpart, found);
-            }
-          });
+      properties.forEach((name, each) -> {
+        Object counterpart = others.get(name);
+        if (counterpart == null) {
+          found.add(prefix + name);
+        } else {
+          collectPaths(prefix + name + ".", each, counterpart, found);
+        }
+      });
     } else if (value instanceof List<?> elements && other instanceof List<?> otherElements) {
       for (int i = 0; i < Math.min(elements.size(), otherElements.size()); i++) {
         collectPaths(prefix + i + ".", elements.get(i), otherElements.get(i), found);
@@ -151,16 +150,15 @@ public final class UnknownProperties {
     Map<String, Object> knownProperties = JsonTrees.properties(known);
     Map<String, Object> targets = JsonTrees.properties(target);
     if (properties != null && knownProperties != null && targets != null) {
-      properties.forEach(
-          (name, value) -> {
-            Object knownValue = knownProperties.get(name);
-            Object targetValue = targets.get(name);
-            if (knownValue == null && !value.equals(JsonTrees.NULL)) {
-              targets.putIfAbsent(name, value);
-            } else if (knownValue != null && targetValue != null) {
-              merge(value, knownValue, targetValue, false);
-            }
-          });
+      properties.forEach((name, value) -> {
+        Object knownValue = knownProperties.get(name);
+        Object targetValue = targets.get(name);
+        if (knownValue == null && !value.equals(JsonTrees.NULL)) {
+          targets.putIfAbsent(name, value);
+        } else if (knownValue != null && targetValue != null) {
+          merge(value, knownValue, targetValue, false);
+        }
+      });
     } else if (original instanceof List<?> elements
         && known instanceof List<?> knownElements
         && target instanceof List<?> targetElements
@@ -198,10 +196,9 @@ public final class UnknownProperties {
     Map<String, Object> knownProperties = JsonTrees.properties(known);
     if (properties != null && knownProperties != null) {
       return knownProperties.entrySet().stream()
-          .allMatch(
-              each ->
-                  hasSameSharedProperties(
-                      properties.getOrDefault(each.getKey(), each.getValue()), each.getValue()));
+          .allMatch(each ->
+              hasSameSharedProperties(
+                  properties.getOrDefault(each.getKey(), each.getValue()), each.getValue()));
     }
     if (original instanceof List<?> elements && known instanceof List<?> knownElements) {
       return elements.size() == knownElements.size()

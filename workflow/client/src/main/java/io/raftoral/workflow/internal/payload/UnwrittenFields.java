@@ -60,10 +60,9 @@ public final class UnwrittenFields {
   private static boolean mayBeWrittenIndirectly(
       JavaType type, BeanFields fields, AnnotatedField field) {
     return fields.written().stream()
-            .anyMatch(
-                property ->
-                    !property.hasField()
-                        && (property.couldDeserialize() || BeanFields.hasTypeOf(field, property)))
+            .anyMatch(property ->
+                !property.hasField()
+                    && (property.couldDeserialize() || BeanFields.hasTypeOf(field, property)))
         || Mappers.FORMAT_6._serializationContext().introspectBeanDescription(type).findAnyGetter()
             != null;
   }

@@ -43,10 +43,9 @@ record ValueFields(List<Field> all) {
     }
     List<java.lang.reflect.Field> fields =
         Arrays.stream(type.getDeclaredFields())
-            .filter(
-                field ->
-                    !Modifier.isStatic(field.getModifiers())
-                        && !Modifier.isTransient(field.getModifiers()))
+            .filter(field ->
+                !Modifier.isStatic(field.getModifiers())
+                    && !Modifier.isTransient(field.getModifiers()))
             .toList();
     if (!(type.isRecord() || isDataClass(type) || isBean(type, fields))
         || fields.stream().anyMatch(field -> mayCustomizeSerialization(field.getAnnotations()))) {
@@ -65,12 +64,11 @@ record ValueFields(List<Field> all) {
   private static boolean mayCustomizeSerialization(Annotation[] annotations) {
     return Arrays.stream(annotations)
         .map(annotation -> annotation.annotationType().getName())
-        .anyMatch(
-            name ->
-                name.contains(".jackson.")
-                    && !name.endsWith(".JsonProperty")
-                    && !name.endsWith(".JsonTypeInfo")
-                    && !name.endsWith(".JsonSubTypes"));
+        .anyMatch(name ->
+            name.contains(".jackson.")
+                && !name.endsWith(".JsonProperty")
+                && !name.endsWith(".JsonTypeInfo")
+                && !name.endsWith(".JsonSubTypes"));
   }
 
   private static boolean isDataClass(Class<?> type) {
@@ -86,14 +84,12 @@ record ValueFields(List<Field> all) {
         && Arrays.stream(type.getDeclaredConstructors())
             .anyMatch(each -> each.getParameterCount() == 0)
         && fields.stream()
-            .allMatch(
-                field -> {
-                  String name =
-                      Character.toUpperCase(field.getName().charAt(0))
-                          + field.getName().substring(1);
-                  return hasMethod(type, "set" + name, 1)
-                      && Stream.of("get", "is").anyMatch(verb -> hasMethod(type, verb + name, 0));
-                });
+            .allMatch(field -> {
+              String name =
+                  Character.toUpperCase(field.getName().charAt(0)) + field.getName().substring(1);
+              return hasMethod(type, "set" + name, 1)
+                  && Stream.of("get", "is").anyMatch(verb -> hasMethod(type, verb + name, 0));
+            });
   }
 
   private static boolean hasMethod(Class<?> type, String method, int parameters) {

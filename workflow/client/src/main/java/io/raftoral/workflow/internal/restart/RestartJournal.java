@@ -192,23 +192,20 @@ final class RestartJournal {
       }
     }
     interrupted.forEach(effect -> unpaired.put(effect.path, effect));
-    compensations.forEach(
-        (compensation, undo) -> {
-          String registered = compensation.getRegistered();
-          String branch = registered.substring(0, registered.lastIndexOf('.') + 1);
-          long[] from = path(registered);
-          from[from.length - 1]++;
-          unpaired.tailMap(from).values().stream()
-              .takeWhile(
-                  step ->
-                      step.branch.startsWith(branch)
-                          && Arrays.compare(step.path, undo.getFirst().path) < 0)
-              .filter(step -> handler(step.branch).equals(handler(branch)))
-              .findFirst()
-              .map(step -> unpaired.remove(step.path))
-              .filter(step -> undo.stream().noneMatch(each -> each.state() == State.FAILED))
-              .ifPresent(step -> step.markCompensatedBy(undo));
-        });
+    compensations.forEach((compensation, undo) -> {
+      String registered = compensation.getRegistered();
+      String branch = registered.substring(0, registered.lastIndexOf('.') + 1);
+      long[] from = path(registered);
+      from[from.length - 1]++;
+      unpaired.tailMap(from).values().stream()
+          .takeWhile(step ->
+              step.branch.startsWith(branch) && Arrays.compare(step.path, undo.getFirst().path) < 0)
+          .filter(step -> handler(step.branch).equals(handler(branch)))
+          .findFirst()
+          .map(step -> unpaired.remove(step.path))
+          .filter(step -> undo.stream().noneMatch(each -> each.state() == State.FAILED))
+          .ifPresent(step -> step.markCompensatedBy(undo));
+    });
   }
 
   /** Returns the label of the handler that a branch is or belongs to; empty for the main code. */
@@ -269,23 +266,21 @@ final class RestartJournal {
     RestartStep start = children.get(child);
     return start != null
         && Stream.concat(steps.stream(), compensationTimers.stream())
-            .anyMatch(
-                step ->
-                    step.position > position
-                        && step.facts.getCompensation().equals(start.facts.getCompensation())
-                        && follows(step, start));
+            .anyMatch(step ->
+                step.position > position
+                    && step.facts.getCompensation().equals(start.facts.getCompensation())
+                    && follows(step, start));
   }
 
   /** Returns the other children, except those whose failure may have caused this one's start. */
   Stream<String> siblingsOf(String child) {
     RestartStep start = children.get(child);
     return steps.reversed().stream()
-        .filter(
-            step ->
-                start != null
-                    && step.isChild()
-                    && !step.name.equals(child)
-                    && (step.childFailedAt == 0 || step.childFailedAt >= start.position))
+        .filter(step ->
+            start != null
+                && step.isChild()
+                && !step.name.equals(child)
+                && (step.childFailedAt == 0 || step.childFailedAt >= start.position))
         .map(step -> step.name);
   }
 

@@ -158,12 +158,11 @@ public final class RestartPoint {
       }
     }
     Optional<RestartStep> failure =
-        last(
-            step ->
-                (step.position > position || resumesRetrying(step))
-                    && step.isUnsettled()
-                    && step.state() != State.DONE
-                    && step.state() != State.COMPENSATION);
+        last(step ->
+            (step.position > position || resumesRetrying(step))
+                && step.isUnsettled()
+                && step.state() != State.DONE
+                && step.state() != State.COMPENSATION);
     if (failure.isPresent()) {
       return RestartWarnings.newKey(id, failure.get().toString());
     }
@@ -214,11 +213,10 @@ public final class RestartPoint {
   private void logAssumptions(String id) {
     List<String> undone =
         steps.stream()
-            .filter(
-                undo ->
-                    undo.target() != null
-                        && undo.target().state() == State.UNDONE
-                        && undo.target().position > position)
+            .filter(undo ->
+                undo.target() != null
+                    && undo.target().state() == State.UNDONE
+                    && undo.target().position > position)
             .limit(MAX_LOGGED_STEPS)
             .map(undo -> undo + " has undone " + undo.target())
             .toList();
@@ -230,14 +228,13 @@ public final class RestartPoint {
               String.join(", and ", undone));
     } else if (cause == null && journal.status() == RunStatus.COMPLETED) {
       last(step -> step.state() == State.FAILED)
-          .ifPresent(
-              step ->
-                  QueuedLog.of(RestartPoint.class)
-                      .warn(
-                          "the suggested restart of workflow \"{}\" does not retry {}, because its failure was handled. To retry it, pass position {}",
-                          id,
-                          step,
-                          step.before));
+          .ifPresent(step ->
+              QueuedLog.of(RestartPoint.class)
+                  .warn(
+                      "the suggested restart of workflow \"{}\" does not retry {}, because its failure was handled. To retry it, pass position {}",
+                      id,
+                      step,
+                      step.before));
     }
   }
 

@@ -112,12 +112,9 @@ final class RestartStep {
   static List<RestartStep> allOf(List<RestartEntry> entries, @Nullable RestartEntry end) {
     Map<String, Long> childFailures = childFailures(entries);
     return attemptsByStep(entries).stream()
-        .map(
-            attempts ->
-                new RestartStep(
-                    attempts,
-                    childFailures.getOrDefault(attempts.getLast().entry.location(), 0L),
-                    end))
+        .map(attempts ->
+            new RestartStep(
+                attempts, childFailures.getOrDefault(attempts.getLast().entry.location(), 0L), end))
         .toList();
   }
 

@@ -37,11 +37,8 @@ public final class ApplicationFrames {
   public static String line() {
     List<StackFrame> applicationFrames =
         StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames
-                        .filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches())
-                        .toList());
+            .walk(frames ->
+                frames.filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches()).toList());
     // Generated methods have no line numbers.
     return applicationFrames.stream()
         .filter(frame -> frame.getLineNumber() > 0)

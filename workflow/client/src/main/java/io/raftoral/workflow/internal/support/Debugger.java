@@ -20,9 +20,8 @@ public final class Debugger {
    */
   public static boolean isSession() {
     return jdwpOption()
-        .filter(
-            option ->
-                hasWeavingAgent || !option.contains("server=y") || !option.contains("suspend=n"))
+        .filter(option ->
+            hasWeavingAgent || !option.contains("server=y") || !option.contains("suspend=n"))
         .isPresent();
   }
 

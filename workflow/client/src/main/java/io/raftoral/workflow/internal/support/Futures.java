@@ -15,14 +15,13 @@ public final class Futures {
   public static <T extends @Nullable Object> void whenDone(
       CompletableFuture<T> future, Consumer<T> succeeded, Consumer<Throwable> failed) {
     var ignored =
-        future.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                succeeded.accept(value);
-              } else {
-                failed.accept(unwrap(failure));
-              }
-            });
+        future.whenComplete((value, failure) -> {
+          if (failure == null) {
+            succeeded.accept(value);
+          } else {
+            failed.accept(unwrap(failure));
+          }
+        });
   }
 
   /**

@@ -143,10 +143,8 @@ public sealed interface Result {
         builder.setCause(origin.cause.encodeFailure());
       }
       origin.suppressed.forEach(each -> builder.addSuppressed(each.encodeFailure()));
-      origin.fields.forEach(
-          (name, json) ->
-              builder.addFields(
-                  WorkflowProto.Failure.Field.newBuilder().setName(name).setValue(json)));
+      origin.fields.forEach((name, json) ->
+          builder.addFields(WorkflowProto.Failure.Field.newBuilder().setName(name).setValue(json)));
       return builder.build();
     }
 

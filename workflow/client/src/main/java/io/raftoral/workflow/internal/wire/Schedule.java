@@ -590,12 +590,11 @@ public record Schedule(
       case ScheduleTiming.Every every -> builder.setEveryMs(every.period().toMillis());
     }
     window.encode(builder);
-    inputWrites.forEach(
-        write ->
-            builder.addInputWrites(
-                WorkflowProto.Schedule.InputWrite.newBuilder()
-                    .setTimeMs(write.timeMs)
-                    .setTypeVersion(write.version)));
+    inputWrites.forEach(write ->
+        builder.addInputWrites(
+            WorkflowProto.Schedule.InputWrite.newBuilder()
+                .setTimeMs(write.timeMs)
+                .setTypeVersion(write.version)));
     if (queue != null) {
       builder.setQueue(QueueCodec.encode(queue));
     }

@@ -86,12 +86,11 @@ public final class WireCodec {
   /** Encodes headers as a list, whose bytes are deterministic, unlike those of a protobuf map. */
   public static List<WorkflowProto.Header> encode(Map<String, String> headers) {
     return headers.entrySet().stream()
-        .map(
-            header ->
-                WorkflowProto.Header.newBuilder()
-                    .setName(header.getKey())
-                    .setValue(header.getValue())
-                    .build())
+        .map(header ->
+            WorkflowProto.Header.newBuilder()
+                .setName(header.getKey())
+                .setValue(header.getValue())
+                .build())
         .toList();
   }
 

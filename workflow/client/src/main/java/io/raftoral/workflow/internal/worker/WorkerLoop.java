@@ -302,22 +302,20 @@ final class WorkerLoop implements Worker {
   private boolean isDrained() {
     return running == 0
         && links.values().stream()
-            .allMatch(
-                link ->
-                    link.tasks.isEmpty()
-                        && !link.taking
-                        && (link.lostTakeId == null || link.failures > 2));
+            .allMatch(link ->
+                link.tasks.isEmpty()
+                    && !link.taking
+                    && (link.lostTakeId == null || link.failures > 2));
   }
 
   private void terminate() {
     terminated = true;
     links.values().forEach(link -> link.tasks.values().forEach(this::stop));
-    actions.add(
-        () -> {
-          LOG.info("Worker {} has stopped", name);
-          runtime.close();
-          closed.complete(null);
-        });
+    actions.add(() -> {
+      LOG.info("Worker {} has stopped", name);
+      runtime.close();
+      closed.complete(null);
+    });
   }
 
   private void expireLeases(NodeLink link, long nowMs) {
@@ -359,10 +357,9 @@ final class WorkerLoop implements Worker {
     if (nextMs < timerMs) {
       long atMs = nextMs;
       timerMs = atMs;
-      actions.add(
-          () ->
-              runtime.schedule(
-                  atMs - nowMs, () -> update(() -> timerMs = timerMs == atMs ? NEVER : timerMs)));
+      actions.add(() ->
+          runtime.schedule(
+              atMs - nowMs, () -> update(() -> timerMs = timerMs == atMs ? NEVER : timerMs)));
     }
   }
 
@@ -372,25 +369,22 @@ final class WorkerLoop implements Worker {
 
   /** Sends a request. A network failure reaches {@code onAnswer} as a refusal. */
   private void send(String address, Request request, long timeoutMs, Consumer<Answer> onAnswer) {
-    actions.add(
-        () -> {
-          CompletableFuture<Answer> future;
-          try {
-            future = runtime.send(address, request, timeoutMs);
-          } catch (RuntimeException | OutOfMemoryError failed) {
-            future = CompletableFuture.failedFuture(failed);
-          }
-          Futures.whenDone(
-              future,
-              answer -> update(() -> onAnswer.accept(answer)),
-              failure ->
-                  update(
-                      () ->
-                          onAnswer.accept(
-                              new Answer.Refused(
-                                  Answer.Refusal.UNAVAILABLE,
-                                  String.valueOf(failure.getMessage())))));
-        });
+    actions.add(() -> {
+      CompletableFuture<Answer> future;
+      try {
+        future = runtime.send(address, request, timeoutMs);
+      } catch (RuntimeException | OutOfMemoryError failed) {
+        future = CompletableFuture.failedFuture(failed);
+      }
+      Futures.whenDone(
+          future,
+          answer -> update(() -> onAnswer.accept(answer)),
+          failure ->
+              update(() ->
+                  onAnswer.accept(
+                      new Answer.Refused(
+                          Answer.Refusal.UNAVAILABLE, String.valueOf(failure.getMessage())))));
+    });
   }
 
   private void refreshMembers() {
@@ -412,9 +406,8 @@ final class WorkerLoop implements Worker {
     connected = true;
     membersDueMs = nowMs + MEMBERS_REFRESH_MS;
     Map<String, String> addresses = members.addresses();
-    addresses.forEach(
-        (node, address) ->
-            links.computeIfAbsent(node, key -> new NodeLink(node, nowMs)).address = address);
+    addresses.forEach((node, address) ->
+        links.computeIfAbsent(node, key -> new NodeLink(node, nowMs)).address = address);
     links.values().forEach(link -> link.member = addresses.containsKey(link.node));
   }
 
@@ -685,9 +678,8 @@ final class WorkerLoop implements Worker {
           link.searches--;
           if (answer instanceof Answer.TaskBatch batch && link.member) {
             heartbeats.stream()
-                .filter(
-                    report ->
-                        !TaskProtocol.RETRY.equals(batch.rejections().get(report.execution())))
+                .filter(report ->
+                    !TaskProtocol.RETRY.equals(batch.rejections().get(report.execution())))
                 .forEach(report -> moveTask(link, report, nowMs, batch));
           }
         });
@@ -748,10 +740,8 @@ final class WorkerLoop implements Worker {
       task.interrupt = runtime.spawn(body);
     } catch (OutOfMemoryError noThread) {
       // The delay keeps this worker from taking the task again in a tight loop.
-      actions.add(
-          () ->
-              runtime.schedule(
-                  retryMs, () -> update(() -> onFinished(task, null, Map.of(), false))));
+      actions.add(() ->
+          runtime.schedule(retryMs, () -> update(() -> onFinished(task, null, Map.of(), false))));
       LOG.warn(
           "Worker {} releases {}, because it cannot start a thread ({}). Lower its concurrency, or raise the limits of its process",
           name,

@@ -31,24 +31,24 @@ class AccessSpellingTest {
       quoteCharacter = '`',
       textBlock =
           """
-      "Customer Support"        | a,Customer Support      | Customer                  | false
-      'Customer Support' #it's  | Customer Support        | customer support          | false
-      “Customer Support”        | Customer Support        | Support                   | false
-      "Team # 1" # a, "b"       | Team # 1                | Team                      | false
-      sre # on call, by night   | sre                     | on call                   | false
-      sre   #on call            | sre                     | SRE                       | false
-      Kim@Example.com #lead     | kim@example.COM         | \u212aim@example.com      | false
-      Team #1                   | Team #1                 | Team                      | true
-      sre // on call            | sre // on call          | sre                       | true
-      *                         | *                       | sre                       | true
-      ${ADMINS}                 | ${ADMINS}               | ADMINS                    | true
-      a@example.com b           | a@example.com b         | a@example.com             | true
-      CN=Admins                 | CN=Admins,OU=Wiki       | CN=Admins2,OU=Wiki        | true
-      "CN=Admins"               | CN=Admins               | CN=Admins,OU=Wiki         | false
-      CN=Admins, OU=Ops         | cn=admins,ou=ops        | CN=Admins,OU=Wiki         | false
-      CN=Ops\\, EU,DC=a         | CN=Ops\\, EU,DC=a       | CN=Ops\\, US,DC=a         | false
-      sre                       | CN=x,DC=a,sre           | CN=x\\,sre,DC=a           | false
-      """)
+          "Customer Support"        | a,Customer Support      | Customer                  | false
+          'Customer Support' #it's  | Customer Support        | customer support          | false
+          “Customer Support”        | Customer Support        | Support                   | false
+          "Team # 1" # a, "b"       | Team # 1                | Team                      | false
+          sre # on call, by night   | sre                     | on call                   | false
+          sre   #on call            | sre                     | SRE                       | false
+          Kim@Example.com #lead     | kim@example.COM         | \u212aim@example.com      | false
+          Team #1                   | Team #1                 | Team                      | true
+          sre // on call            | sre // on call          | sre                       | true
+          *                         | *                       | sre                       | true
+          ${ADMINS}                 | ${ADMINS}               | ADMINS                    | true
+          a@example.com b           | a@example.com b         | a@example.com             | true
+          CN=Admins                 | CN=Admins,OU=Wiki       | CN=Admins2,OU=Wiki        | true
+          "CN=Admins"               | CN=Admins               | CN=Admins,OU=Wiki         | false
+          CN=Admins, OU=Ops         | cn=admins,ou=ops        | CN=Admins,OU=Wiki         | false
+          CN=Ops\\, EU,DC=a         | CN=Ops\\, EU,DC=a       | CN=Ops\\, US,DC=a         | false
+          sre                       | CN=x,DC=a,sre           | CN=x\\,sre,DC=a           | false
+          """)
   void aGroupMatchesWhatItSpells(String written, String member, String stranger, boolean warns) {
     AccessPolicy policy = load("reader group " + written);
     assertThat(admits(policy, member)).isTrue();

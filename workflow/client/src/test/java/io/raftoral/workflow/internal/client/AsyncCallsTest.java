@@ -55,15 +55,14 @@ class AsyncCallsTest {
   }
 
   private RaftoralClient client(Duration timeout, ClientInterceptor... interceptors) {
-    node.then(
-        (request, ignored) -> {
-          if (request instanceof Request.AskMembers) {
-            // The client's liveness probe.
-            return CompletableFuture.completedFuture(new byte[0]);
-          }
-          requests.add(request);
-          return response.copy();
-        });
+    node.then((request, ignored) -> {
+      if (request instanceof Request.AskMembers) {
+        // The client's liveness probe.
+        return CompletableFuture.completedFuture(new byte[0]);
+      }
+      requests.add(request);
+      return response.copy();
+    });
     ClientOptions options = ClientOptions.of(List.of("127.0.0.1:1")).withTimeout(timeout);
     for (ClientInterceptor interceptor : interceptors) {
       options = options.withInterceptor(interceptor);
@@ -122,11 +121,10 @@ class AsyncCallsTest {
     CompletableFuture<String> released = new CompletableFuture<>();
     var blocked =
         run.signalAsync("go", "1", null)
-            .thenRun(
-                () -> {
-                  entered.complete("");
-                  released.join();
-                });
+            .thenRun(() -> {
+              entered.complete("");
+              released.join();
+            });
     respond(new Answer.Accepted());
     entered.get(60, SECONDS);
 

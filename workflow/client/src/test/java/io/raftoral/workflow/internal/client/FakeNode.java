@@ -57,28 +57,25 @@ final class FakeNode implements RequestChannel {
 
   /** Drops the connection, so that the request may have been executed. */
   FakeNode thenBreak() {
-    return then(
-        (request, timeout) ->
-            CompletableFuture.failedFuture(
-                new RequestFailedException(Reason.CONNECTION_LOST, "connection lost", true)));
+    return then((request, timeout) ->
+        CompletableFuture.failedFuture(
+            new RequestFailedException(Reason.CONNECTION_LOST, "connection lost", true)));
   }
 
   /** Accepts the request and never responds. */
   FakeNode thenHang() {
-    return then(
-        (request, timeout) -> {
-          CompletableFuture<byte[]> never = new CompletableFuture<>();
-          hangingRequests.add(never);
-          firstHangingRequest.countDown();
-          return never
-              .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-              .exceptionallyCompose(
-                  e ->
-                      CompletableFuture.failedFuture(
-                          e instanceof TimeoutException
-                              ? new RequestFailedException(Reason.TIMED_OUT, "timed out", true)
-                              : e));
-        });
+    return then((request, timeout) -> {
+      CompletableFuture<byte[]> never = new CompletableFuture<>();
+      hangingRequests.add(never);
+      firstHangingRequest.countDown();
+      return never
+          .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+          .exceptionallyCompose(e ->
+              CompletableFuture.failedFuture(
+                  e instanceof TimeoutException
+                      ? new RequestFailedException(Reason.TIMED_OUT, "timed out", true)
+                      : e));
+    });
   }
 
   @Override
@@ -97,10 +94,8 @@ final class FakeNode implements RequestChannel {
   @Override
   public synchronized void close() {
     closed = true;
-    hangingRequests.forEach(
-        request ->
-            request.completeExceptionally(
-                new RequestFailedException(Reason.CLOSED, "closed", true)));
+    hangingRequests.forEach(request ->
+        request.completeExceptionally(new RequestFailedException(Reason.CLOSED, "closed", true)));
   }
 
   /** Waits until a request hangs here. */

@@ -129,13 +129,9 @@ class LaterReleaseTest {
 
     WorkflowProto.CreateSchedule.Builder create =
         WorkflowProto.CreateSchedule.newBuilder().setSchedule(schedule);
-    assertThatThrownBy(
-            () ->
-                ClientCodec.decodeCall(
-                    ClientProto.Request.newBuilder()
-                        .setCreateSchedule(create)
-                        .build()
-                        .toByteArray()))
+    assertThatThrownBy(() ->
+            ClientCodec.decodeCall(
+                ClientProto.Request.newBuilder().setCreateSchedule(create).build().toByteArray()))
         .isInstanceOf(InvalidProtocolBufferException.class)
         .hasMessageContaining(
             "what a schedule does when runs overlap is not known to this release");
@@ -146,10 +142,9 @@ class LaterReleaseTest {
     ClientProto.ListRuns.Builder list =
         ClientProto.ListRuns.newBuilder().setPageSize(1).setStatusValue(UNKNOWN_ENUM_VALUE);
 
-    assertThatThrownBy(
-            () ->
-                ClientCodec.decodeCall(
-                    ClientProto.Request.newBuilder().setListRuns(list).build().toByteArray()))
+    assertThatThrownBy(() ->
+            ClientCodec.decodeCall(
+                ClientProto.Request.newBuilder().setListRuns(list).build().toByteArray()))
         .as("ignoring the unknown status would return runs that do not match")
         .isInstanceOf(InvalidProtocolBufferException.class);
   }

@@ -95,11 +95,10 @@ class ProtocolClientTest {
             "name must not be null", () -> client.signal("o-1", null, "r-1", "{}"),
             "requestId must not be null", () -> client.signal("o-1", "paid", null, "{}"),
             "reason must not be null", () -> client.cancel("o-1", null, "r-1"));
-    calls.forEach(
-        (message, call) ->
-            assertThatThrownBy(call)
-                .isInstanceOf(NullPointerException.class)
-                .hasMessageStartingWith(message));
+    calls.forEach((message, call) ->
+        assertThatThrownBy(call)
+            .isInstanceOf(NullPointerException.class)
+            .hasMessageStartingWith(message));
     assertThatThrownBy(() -> client.describe(null))
         .hasMessageStartingWith("workflowId must not be null");
     assertThatThrownBy(

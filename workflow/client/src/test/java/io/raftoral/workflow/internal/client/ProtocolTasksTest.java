@@ -58,12 +58,11 @@ class ProtocolTasksTest {
 
     assertThat(exchanges)
         .singleElement()
-        .satisfies(
-            exchange -> {
-              assertThat(exchange.worker()).isEqualTo("w1");
-              assertThat(exchange.names()).containsExactly("render");
-              assertThat(exchange.takeId()).isEmpty();
-            });
+        .satisfies(exchange -> {
+          assertThat(exchange.worker()).isEqualTo("w1");
+          assertThat(exchange.names()).containsExactly("render");
+          assertThat(exchange.takeId()).isEmpty();
+        });
   }
 
   @Test

@@ -143,11 +143,10 @@ class RemoteClientTest {
   @Test
   void theErrorMessageNamesTheNodeOnce() {
     node(A)
-        .then(
-            (request, timeout) ->
-                CompletableFuture.failedFuture(
-                    new RequestFailedException(
-                        Reason.UNREACHABLE, "cannot reach " + A + ": refused", false)));
+        .then((request, timeout) ->
+            CompletableFuture.failedFuture(
+                new RequestFailedException(
+                    Reason.UNREACHABLE, "cannot reach " + A + ": refused", false)));
     try (RaftoralClient client = expiringClient(A)) {
       assertThatThrownBy(() -> client.list(RunFilter.ALL))
           .hasMessageEndingWith("last: cannot reach " + A + ": refused)");
@@ -377,14 +376,13 @@ class RemoteClientTest {
       CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
       Thread waiting =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    try {
-                      client.describe("id");
-                    } catch (RefusedException e) {
-                      interrupted.complete(Thread.currentThread().isInterrupted());
-                    }
-                  });
+              .start(() -> {
+                try {
+                  client.describe("id");
+                } catch (RefusedException e) {
+                  interrupted.complete(Thread.currentThread().isInterrupted());
+                }
+              });
       node(A).awaitHanging();
       waiting.interrupt();
       assertThat(interrupted.get(60, TimeUnit.SECONDS)).isTrue();
@@ -394,15 +392,14 @@ class RemoteClientTest {
   private static CompletableFuture<Throwable> thrownBy(Runnable call) {
     CompletableFuture<Throwable> thrown = new CompletableFuture<>();
     Thread.ofPlatform()
-        .start(
-            () -> {
-              try {
-                call.run();
-                thrown.complete(new AssertionError("nothing was thrown"));
-              } catch (RuntimeException e) {
-                thrown.complete(e);
-              }
-            });
+        .start(() -> {
+          try {
+            call.run();
+            thrown.complete(new AssertionError("nothing was thrown"));
+          } catch (RuntimeException e) {
+            thrown.complete(e);
+          }
+        });
     return thrown;
   }
 
@@ -419,11 +416,10 @@ class RemoteClientTest {
   @Test
   void anOversizedRequestIsNotRetriedOnOtherNodes() {
     node(A)
-        .then(
-            (request, timeout) ->
-                CompletableFuture.failedFuture(
-                    new RequestFailedException(
-                        RequestFailedException.Reason.TOO_LARGE, "too large", false)));
+        .then((request, timeout) ->
+            CompletableFuture.failedFuture(
+                new RequestFailedException(
+                    RequestFailedException.Reason.TOO_LARGE, "too large", false)));
     try (RaftoralClient client = client(Duration.ofSeconds(60), A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
           .isInstanceOf(LimitExceededException.class)

@@ -51,10 +51,8 @@ class StartBurstTest implements RequestChannel {
   void aStartWaitsForItsTurnOrIsRefusedWithoutBeingSent() throws InterruptedException {
     List<CompletableFuture<Answer>> starts =
         IntStream.range(0, LIMIT + 100)
-            .mapToObj(
-                i ->
-                    CompletableFuture.supplyAsync(
-                        () -> start(i, 120_000), Thread::startVirtualThread))
+            .mapToObj(i ->
+                CompletableFuture.supplyAsync(() -> start(i, 120_000), Thread::startVirtualThread))
             .toList();
     full.await();
 

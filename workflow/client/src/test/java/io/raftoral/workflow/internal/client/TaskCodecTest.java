@@ -122,11 +122,10 @@ class TaskCodecTest {
             "1 to 256 tasks",
             new Request.AwaitTasks("n1", "two\nlines", NAMES),
             "only letters");
-    invalid.forEach(
-        (request, message) ->
-            assertThatThrownBy(() -> ClientCodec.decodeCall(encode(request)))
-                .isInstanceOf(InvalidProtocolBufferException.class)
-                .hasMessageContaining(message));
+    invalid.forEach((request, message) ->
+        assertThatThrownBy(() -> ClientCodec.decodeCall(encode(request)))
+            .isInstanceOf(InvalidProtocolBufferException.class)
+            .hasMessageContaining(message));
   }
 
   @Test

@@ -42,14 +42,13 @@ class WatchedChannelTest {
     CompletableFuture<byte[]> slowResponse = new CompletableFuture<>();
     FakeNode node =
         new FakeNode()
-            .then(
-                (request, timeout) -> {
-                  if (request instanceof Request.AwaitEnd) {
-                    return slowResponse;
-                  }
-                  probes.countDown();
-                  return CompletableFuture.completedFuture(ANSWER);
-                });
+            .then((request, timeout) -> {
+              if (request instanceof Request.AwaitEnd) {
+                return slowResponse;
+              }
+              probes.countDown();
+              return CompletableFuture.completedFuture(ANSWER);
+            });
     try (WatchedChannel channel = new WatchedChannel(node, FAST_PROBES)) {
       CompletableFuture<byte[]> response = channel.request(REQUEST, LONG_TIMEOUT);
       assertThat(probes.await(1, TimeUnit.MINUTES)).isTrue();

@@ -252,10 +252,9 @@ class BeanValuesTest {
             "insertion order", new Linked(new LinkedHashSet<>(List.of("z", "a"))),
             "Instant", new Stamped(java.sql.Timestamp.from(Instant.ofEpochSecond(1, 5))),
             "superclass", new Carts(List.of(new EmptyCart())))
-        .forEach(
-            (cause, value) ->
-                assertThatThrownBy(() -> STRICT.encode("it", value.getClass(), value))
-                    .hasMessageContainingAll("\"data\"", cause));
+        .forEach((cause, value) ->
+            assertThatThrownBy(() -> STRICT.encode("it", value.getClass(), value))
+                .hasMessageContainingAll("\"data\"", cause));
     for (Object intact :
         List.of(
             new Sorted(new TreeMap<>()),

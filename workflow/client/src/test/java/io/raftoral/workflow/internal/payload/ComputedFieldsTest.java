@@ -84,14 +84,13 @@ class ComputedFieldsTest {
             .replace('\'', '"')
             .getBytes(UTF_8);
     String log =
-        logOf(
-            () -> {
-              for (int i = 0; i < 2; i++) {
-                assertThat(PAYLOADS.decode("it", Line.class, forged))
-                    .extracting("total", "protectedTotal")
-                    .containsExactly(54321, 1500);
-              }
-            });
+        logOf(() -> {
+          for (int i = 0; i < 2; i++) {
+            assertThat(PAYLOADS.decode("it", Line.class, forged))
+                .extracting("total", "protectedTotal")
+                .containsExactly(54321, 1500);
+          }
+        });
     assertThat(log)
         .containsOnlyOnce("field \"total\"")
         .containsOnlyOnce("field \"free\"")

@@ -352,11 +352,10 @@ class CurrentPayloadFormatTest {
     for (Payloads codec : List.of(runCodec, clientCodec)) {
       assertThatThrownBy(() -> codec.encode("the value", each.type(), each.value()))
           .isInstanceOf(PayloadException.class)
-          .satisfies(
-              refused ->
-                  assertThat(refused.getMessage())
-                      .startsWith("the value cannot be written")
-                      .hasSizeLessThan(600));
+          .satisfies(refused ->
+              assertThat(refused.getMessage())
+                  .startsWith("the value cannot be written")
+                  .hasSizeLessThan(600));
       assertThatThrownBy(() -> codec.encodeStable("the value", each.type(), each.value()))
           .isInstanceOf(PayloadException.class);
     }

@@ -140,10 +140,9 @@ class DeclaredChangesTest {
   @MethodSource("lossy")
   void realLossIsReportedWithAdviceThatAlsoSuitsALibrarysClass(Object value) {
     nestings(value)
-        .forEach(
-            (type, nested) ->
-                assertThatThrownBy(() -> STRICT.encode("it", type, nested))
-                    .hasMessageContainingAll("\"data\"", "your own record"));
+        .forEach((type, nested) ->
+            assertThatThrownBy(() -> STRICT.encode("it", type, nested))
+                .hasMessageContainingAll("\"data\"", "your own record"));
   }
 
   @Test

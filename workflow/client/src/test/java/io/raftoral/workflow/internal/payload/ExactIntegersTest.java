@@ -81,23 +81,22 @@ class ExactIntegersTest {
       })
   void aFractionIsRefusedAndAWholeNumberAccepted(String property) {
     for (Payloads codec : List.of(Payloads.of(8), Payloads.ofRequests())) {
-      POSITIONS.forEach(
-          (position, type) -> {
-            String json = position.replace("P", property + ",'rate':0.5");
-            for (String fraction : List.of("19.99", "-0.5", "1999e-2", "19.00000000000000000001")) {
-              assertThatThrownBy(
-                      () -> read(codec, type, json.replace("#", fraction)),
-                      "%s with %s",
-                      json,
-                      fraction)
-                  .isInstanceOf(PayloadException.class)
-                  .hasMessageContaining("is not an integer");
-            }
-            for (String whole : List.of("19", "19.0", "1.9e1")) {
-              assertThat(read(codec, type, json.replace("#", whole)))
-                  .isEqualTo(read(Payloads.of(7), type, json.replace("#", whole)));
-            }
-          });
+      POSITIONS.forEach((position, type) -> {
+        String json = position.replace("P", property + ",'rate':0.5");
+        for (String fraction : List.of("19.99", "-0.5", "1999e-2", "19.00000000000000000001")) {
+          assertThatThrownBy(
+                  () -> read(codec, type, json.replace("#", fraction)),
+                  "%s with %s",
+                  json,
+                  fraction)
+              .isInstanceOf(PayloadException.class)
+              .hasMessageContaining("is not an integer");
+        }
+        for (String whole : List.of("19", "19.0", "1.9e1")) {
+          assertThat(read(codec, type, json.replace("#", whole)))
+              .isEqualTo(read(Payloads.of(7), type, json.replace("#", whole)));
+        }
+      });
     }
   }
 

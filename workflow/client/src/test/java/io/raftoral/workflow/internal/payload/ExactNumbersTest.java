@@ -122,14 +122,12 @@ class ExactNumbersTest {
             "[1,#]");
     for (Payloads codec : List.of(THIRD, THIRD.withEnumOrders(Map.of()), THIRD.trusted())) {
       for (String number : List.of(LONG, "19.90")) {
-        values.forEach(
-            (type, json) -> {
-              byte[] stored =
-                  codec.reencode(
-                      type,
-                      codec.encode("it", type, decode(codec, type, json.replace("#", number))));
-              assertThat(Payloads.text(stored)).as(json).contains(number);
-            });
+        values.forEach((type, json) -> {
+          byte[] stored =
+              codec.reencode(
+                  type, codec.encode("it", type, decode(codec, type, json.replace("#", number))));
+          assertThat(Payloads.text(stored)).as(json).contains(number);
+        });
       }
     }
   }

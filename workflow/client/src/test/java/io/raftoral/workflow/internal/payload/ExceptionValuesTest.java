@@ -349,10 +349,8 @@ class ExceptionValuesTest {
   @Test
   void theFallbackWarningNamesTheFieldAndTheConstructors() {
     assertThat(
-            ComputedFieldsTest.logOf(
-                () ->
-                    NEW.decode(
-                        "it", Err.class, NEW.encode("it", Err.class, new Err(new Untyped(1))))))
+            ComputedFieldsTest.logOf(() ->
+                NEW.decode("it", Err.class, NEW.encode("it", Err.class, new Err(new Untyped(1))))))
         .contains("Untyped", "[detail]", "constructor (String)");
   }
 

@@ -170,9 +170,8 @@ class PayloadsTest {
         .hasMessageContaining("the input cannot be read from its JSON")
         .hasMessageContaining(Order.class.getName())
         .hasMessageContaining("field payment");
-    assertThatThrownBy(
-            () ->
-                payloads.decode("the input", Integer.class, "1 2".getBytes(StandardCharsets.UTF_8)))
+    assertThatThrownBy(() ->
+            payloads.decode("the input", Integer.class, "1 2".getBytes(StandardCharsets.UTF_8)))
         .isInstanceOf(PayloadException.class);
   }
 
@@ -243,13 +242,10 @@ class PayloadsTest {
             "{\"steps\": {\"a\": 1}}", "$Steps, field steps: expected int, but found an object",
             "{\"steps\": \"many\"}",
                 "$Steps, field steps: Cannot deserialize value of type `int` from String \"many\": not a valid `int` value");
-    messages.forEach(
-        (json, message) ->
-            assertThatThrownBy(
-                    () ->
-                        payloads.decode(
-                            "the input", Steps.class, json.getBytes(StandardCharsets.UTF_8)))
-                .as(json)
-                .hasMessageEndingWith(message));
+    messages.forEach((json, message) ->
+        assertThatThrownBy(() ->
+                payloads.decode("the input", Steps.class, json.getBytes(StandardCharsets.UTF_8)))
+            .as(json)
+            .hasMessageEndingWith(message));
   }
 }

@@ -50,10 +50,9 @@ class UndeclaredExceptionsTest {
   void anyExceptionOfAKeySupplierIsAnOutage(Exception failure) {
     Envelopes envelopes =
         Envelopes.of(
-            AesGcm.of(
-                () -> {
-                  throw throwAsUncheckedException(failure);
-                }));
+            AesGcm.of(() -> {
+              throw throwAsUncheckedException(failure);
+            }));
 
     assertOutage(failure, () -> envelopes.seal(JSON));
   }

@@ -51,10 +51,8 @@ public final class HealthChecks {
   public List<NodeProblem> problems() {
     return results().stream()
         .filter(result -> result.message != null)
-        .map(
-            result ->
-                new NodeProblem(
-                    result.kind, result.severity, Objects.requireNonNull(result.message)))
+        .map(result ->
+            new NodeProblem(result.kind, result.severity, Objects.requireNonNull(result.message)))
         .toList();
   }
 }

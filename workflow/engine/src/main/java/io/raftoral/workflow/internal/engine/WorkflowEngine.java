@@ -1145,9 +1145,8 @@ public final class WorkflowEngine implements StateMachine {
     restoreQueueAlarms();
     reader.queues(clock.nowMs()).forEach(queue -> latencies.queueSeen(queue.name()));
     failingSteps()
-        .forEach(
-            group ->
-                latencies.failingStepSeen(group.oldest().getType(), group.oldest().getEffect()));
+        .forEach(group ->
+            latencies.failingStepSeen(group.oldest().getType(), group.oldest().getEffect()));
     requests.onSnapshotRestored();
     waits.onSnapshotRestored();
     index.onStateReplaced();

@@ -782,11 +782,10 @@ public final class NodeMeters implements MeterBinder {
     Function<Measurements, Stream<Group>> groups =
         sample ->
             sample.failingSteps().stream()
-                .filter(
-                    group ->
-                        timers
-                            .effectTags(group.oldest().getType(), group.oldest().getEffect())
-                            .equals(tags));
+                .filter(group ->
+                    timers
+                        .effectTags(group.oldest().getType(), group.oldest().getEffect())
+                        .equals(tags));
     binding.liveGauge(
         "raftoral.engine.steps.waiting",
         "",

@@ -131,12 +131,11 @@ final class BackupServer implements AutoCloseable {
     }
     // A fully read view is kept only in case the client retries its last part, so it can be
     // released now.
-    views.forEach(
-        (name, openView) -> {
-          if (openView.fullyRead) {
-            release(name);
-          }
-        });
+    views.forEach((name, openView) -> {
+      if (openView.fullyRead) {
+        release(name);
+      }
+    });
     if (!capacity.tryAcquire()) {
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,

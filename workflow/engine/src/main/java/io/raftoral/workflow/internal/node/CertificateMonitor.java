@@ -58,15 +58,13 @@ final class CertificateMonitor implements AutoCloseable {
     }
     // Runs on the background thread because it reads the disk: a replaced certificate is reloaded
     // before any warning.
-    runtime.runInBackground(
-        () -> {
-          List<String> warnings = warnings();
-          if (!warnings.isEmpty()
-              && runtime.nowMs() - lastWarningMs >= WARNING_INTERVAL.toMillis()) {
-            lastWarningMs = runtime.nowMs();
-            log.warn("Node {}: {}", node, warnings.getFirst());
-          }
-        });
+    runtime.runInBackground(() -> {
+      List<String> warnings = warnings();
+      if (!warnings.isEmpty() && runtime.nowMs() - lastWarningMs >= WARNING_INTERVAL.toMillis()) {
+        lastWarningMs = runtime.nowMs();
+        log.warn("Node {}: {}", node, warnings.getFirst());
+      }
+    });
     var _ = runtime.schedule(CHECK_INTERVAL.toMillis(), this::checkPeriodically);
   }
 

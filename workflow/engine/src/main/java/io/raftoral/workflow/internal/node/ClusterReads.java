@@ -137,12 +137,11 @@ final class ClusterReads {
             deadline,
             answer -> answer,
             member -> local)
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(answer -> !reportsOldCodeUnused(request, answer))
-                    .findFirst()
-                    .orElse(local));
+        .thenApply(all ->
+            all.stream()
+                .filter(answer -> !reportsOldCodeUnused(request, answer))
+                .findFirst()
+                .orElse(local));
   }
 
   /**
@@ -249,11 +248,10 @@ final class ClusterReads {
     return members
         .request(peer, request, Math.min(2 * NODE_TIMEOUT_MS, pending.deadline().leftMs() * 3 / 4))
         .exceptionally(_ -> new Answer.Refused(Answer.Refusal.UNAVAILABLE, "no response"))
-        .thenCompose(
-            answer ->
-                answer instanceof Answer.Cluster cluster
-                    ? CompletableFuture.completedFuture(cluster.status())
-                    : local);
+        .thenCompose(answer ->
+            answer instanceof Answer.Cluster cluster
+                ? CompletableFuture.completedFuture(cluster.status())
+                : local);
   }
 
   /**
@@ -267,14 +265,13 @@ final class ClusterReads {
         .readBarrier()
         .completeOnTimeout(null, barrierTimeoutMs, TimeUnit.MILLISECONDS)
         .handle((caughtUp, failure) -> brief)
-        .thenCompose(
-            quick ->
-                requestFromAll(
-                    localStatus(quick),
-                    new Request.AskNode(brief),
-                    deadline,
-                    answer -> answer instanceof Answer.Node node ? node.status() : null,
-                    ClusterReads::unreachable))
+        .thenCompose(quick ->
+            requestFromAll(
+                localStatus(quick),
+                new Request.AskNode(brief),
+                deadline,
+                answer -> answer instanceof Answer.Node node ? node.status() : null,
+                ClusterReads::unreachable))
         .thenApply(nodes -> new ClusterStatus(members.cluster(), nodes, replica.clusterId()));
   }
 
@@ -326,10 +323,9 @@ final class ClusterReads {
               ? local
               : members
                   .request(member.id(), request, timeoutMs)
-                  .thenApply(
-                      answer ->
-                          Objects.requireNonNullElseGet(
-                              read.apply(answer), () -> missing.apply(member)));
+                  .thenApply(answer ->
+                      Objects.requireNonNullElseGet(
+                          read.apply(answer), () -> missing.apply(member)));
       responses.add(
           response
               .completeOnTimeout(missing.apply(member), timeoutMs, TimeUnit.MILLISECONDS)

@@ -394,9 +394,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
           + String.join(
               ", ",
               lowSpaceVoters.stream()
-                  .map(
-                      id ->
-                          names.apply(id) + " " + formatSize(conditions.apply(id).freeDiskBytes()))
+                  .map(id ->
+                      names.apply(id) + " " + formatSize(conditions.apply(id).freeDiskBytes()))
                   .toList());
     }
 

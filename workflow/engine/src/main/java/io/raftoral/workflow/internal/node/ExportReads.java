@@ -44,11 +44,13 @@ final class ExportReads {
       """
       SELECT ended_at, run FROM raftoral_runs
       WHERE cluster_id = ? AND workflow_id = ? AND ? IN (0, run)
-      ORDER BY ended_at DESC, run DESC LIMIT 1""";
+      ORDER BY ended_at DESC, run DESC LIMIT 1\
+      """;
   private static final String READ =
       """
       SELECT substring(history FROM ? FOR ?) FROM raftoral_runs
-      WHERE cluster_id = ? AND ended_at = ? AND run = ?""";
+      WHERE cluster_id = ? AND ended_at = ? AND run = ?\
+      """;
 
   private static final String UNDEFINED_TABLE = "42P01";
 

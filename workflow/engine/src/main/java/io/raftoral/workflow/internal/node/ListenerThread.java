@@ -83,12 +83,11 @@ final class ListenerThread implements NodeListener, AutoCloseable {
       return;
     }
     try {
-      thread.execute(
-          () -> {
-            callingThread = Thread.currentThread();
-            callSafely(call);
-            callingThread = null;
-          });
+      thread.execute(() -> {
+        callingThread = Thread.currentThread();
+        callSafely(call);
+        callingThread = null;
+      });
     } catch (RejectedExecutionException e) {
       if (!thread.isShutdown()) {
         log.warn(

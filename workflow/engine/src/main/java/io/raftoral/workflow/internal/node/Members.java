@@ -103,13 +103,10 @@ final class Members extends MemberTable {
     }
     Deadline deadline = Deadline.after(Duration.ofMillis(Math.max(1, timeoutMs)), clock);
     return send(node, new ClientCodec.Call(request, true), timeoutMs)
-        .exceptionallyCompose(
-            failure ->
-                Reachability.isNetworkFailure(failure)
-                        && !deadline.isOver()
-                        && canRelay(node, request)
-                    ? relay(node, request, deadline.leftMs())
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Reachability.isNetworkFailure(failure) && !deadline.isOver() && canRelay(node, request)
+                ? relay(node, request, deadline.leftMs())
+                : CompletableFuture.failedFuture(failure));
   }
 
   private boolean canRelay(long node, Request request) {
@@ -142,14 +139,13 @@ final class Members extends MemberTable {
     return (control ? controlChannels : channels)
         .apply(node)
         .request(ClientCodec.encode(call), Duration.ofMillis(Math.max(1, timeoutMs)))
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure == null) {
-                reachability.responded(node);
-              } else {
-                reachability.failed(node, failure, clock.getAsLong());
-              }
-            })
+        .whenComplete((reply, failure) -> {
+          if (failure == null) {
+            reachability.responded(node);
+          } else {
+            reachability.failed(node, failure, clock.getAsLong());
+          }
+        })
         .thenApply(Members::decodeAnswer);
   }
 

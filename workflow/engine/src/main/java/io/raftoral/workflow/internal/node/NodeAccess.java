@@ -54,11 +54,10 @@ final class NodeAccess {
       String digest = file.digest();
       return server
           .apply(request)
-          .thenApply(
-              answer ->
-                  answer instanceof Answer.Node node
-                      ? new Answer.Node(node.status(), digest, node.impaired())
-                      : answer);
+          .thenApply(answer ->
+              answer instanceof Answer.Node node
+                  ? new Answer.Node(node.status(), digest, node.impaired())
+                  : answer);
     }
     if (forwarded) {
       return server.apply(request);

@@ -263,9 +263,8 @@ final class NodeComponents {
 
   /** Passes the settings to the engine, and connects it to its group and the transport. */
   private void configureEngine(NodeSettings settings, SharedStore sharedStore) {
-    engine.peerChannel(
-        (node, request) ->
-            members.request(node, request, timeoutMs(request, settings.electionTimeout())));
+    engine.peerChannel((node, request) ->
+        members.request(node, request, timeoutMs(request, settings.electionTimeout())));
     engine.guardAgainstCrashes(new CrashFiles(storage.directory().path()), settings.safeMode());
     engine.setReplayCheck(settings.replayCheck());
     engine.setAvoidSlowNodes(settings.avoidSlowNodes());

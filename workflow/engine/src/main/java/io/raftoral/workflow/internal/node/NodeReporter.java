@@ -106,11 +106,10 @@ final class NodeReporter {
   private void announce(int retries) {
     List<TypeVersion> types = engine.views().announcedTypes();
     if (engine.views().nodes().stream()
-        .anyMatch(
-            announced ->
-                announced.node() == node
-                    && announced.name().equals(name)
-                    && announced.types().equals(types))) {
+        .anyMatch(announced ->
+            announced.node() == node
+                && announced.name().equals(name)
+                && announced.types().equals(types))) {
       threads.schedule(LOCAL_CHECK_INTERVAL_MS, () -> announce(retries));
       return;
     }
@@ -135,10 +134,9 @@ final class NodeReporter {
   private CompletableFuture<Optional<String>> requestPromotion() {
     return server
         .sendToLeader(new Request.ChangeMember(Request.ChangeMember.Kind.PROMOTE, name, "", true))
-        .thenApply(
-            answer ->
-                answer instanceof Answer.Refused refused
-                    ? Optional.of(refused.message())
-                    : Optional.empty());
+        .thenApply(answer ->
+            answer instanceof Answer.Refused refused
+                ? Optional.of(refused.message())
+                : Optional.empty());
   }
 }

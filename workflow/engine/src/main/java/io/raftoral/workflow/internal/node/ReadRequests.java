@@ -167,10 +167,9 @@ final class ReadRequests {
         pending,
         all ->
             all.stream()
-                    .anyMatch(
-                        one ->
-                            one.state() != RunReplica.State.UNKNOWN
-                                && one.state() != RunReplica.State.UNREACHABLE)
+                    .anyMatch(one ->
+                        one.state() != RunReplica.State.UNKNOWN
+                            && one.state() != RunReplica.State.UNREACHABLE)
                 ? new Answer.Replicas(all)
                 : Answer.unknown(request.workflowId()));
     return null;

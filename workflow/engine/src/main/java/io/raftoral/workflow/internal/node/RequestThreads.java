@@ -195,10 +195,9 @@ final class RequestThreads implements AutoCloseable {
   private @Nullable Answer runOrHandOver(
       CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     try (TransferScope _ =
-        TransferScope.open(
-            _ -> {
-              throw new NeedsTransfer();
-            })) {
+        TransferScope.open(_ -> {
+          throw new NeedsTransfer();
+        })) {
       return task.get();
     } catch (NeedsTransfer _) {
       try {

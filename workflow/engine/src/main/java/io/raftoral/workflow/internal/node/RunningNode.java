@@ -299,12 +299,11 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   private long refreshCommitIndex() {
     if (state.get() == State.RUNNING) {
       CompletableFuture<Status> raft = new CompletableFuture<>();
-      components.group.status(
-          status -> {
-            commitIndex = status.commit();
-            rejoining = status.amnesic();
-            raft.complete(status);
-          });
+      components.group.status(status -> {
+        commitIndex = status.commit();
+        rejoining = status.amnesic();
+        raft.complete(status);
+      });
       if (commitIndex == 0) {
         raft.completeOnTimeout(null, MEASURE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
       }
@@ -407,13 +406,12 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     if (state.getAndSet(State.STOPPED) == State.STOPPED) {
       return;
     }
-    runStop(
-        () -> {
-          components.killAll();
-          closeConsole();
-          listener.kill();
-          components.server.stop("node " + name() + " was killed");
-        });
+    runStop(() -> {
+      components.killAll();
+      closeConsole();
+      listener.kill();
+      components.server.stop("node " + name() + " was killed");
+    });
   }
 
   private void closeConsole() {
@@ -443,17 +441,16 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     Thread.ofPlatform()
         .daemon()
         .name(name() + "-failed")
-        .start(
-            () -> {
-              try {
-                components.engine.kill();
-                // Flush the log first: the listener may exit the process, and the log has the
-                // reason.
-                QueuedLog.awaitWritten();
-              } finally {
-                listener.failed(name(), cause);
-              }
-            });
+        .start(() -> {
+          try {
+            components.engine.kill();
+            // Flush the log first: the listener may exit the process, and the log has the
+            // reason.
+            QueuedLog.awaitWritten();
+          } finally {
+            listener.failed(name(), cause);
+          }
+        });
     failureReported = true;
   }
 

@@ -40,11 +40,10 @@ final class StandbyMonitor {
       lagSeconds = 0;
       again.run();
     } else {
-      group.status(
-          status -> {
-            sample(status, timer.nanoTime());
-            again.run();
-          });
+      group.status(status -> {
+        sample(status, timer.nanoTime());
+        again.run();
+      });
     }
   }
 

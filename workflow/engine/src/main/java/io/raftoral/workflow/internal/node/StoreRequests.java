@@ -95,10 +95,9 @@ final class StoreRequests {
     List<ValueReference> parts = request.earlierParts().stream().map(StoreRequests::parse).toList();
     if (parts.stream()
             .map(ValueReference::name)
-            .filter(
-                name ->
-                    name.startsWith(LargeValues.TRANSFERS)
-                        && LargeValues.tagIn(name).equals(request.tag()))
+            .filter(name ->
+                name.startsWith(LargeValues.TRANSFERS)
+                    && LargeValues.tagIn(name).equals(request.tag()))
             .distinct()
             .count()
         != parts.size()) {

@@ -93,15 +93,14 @@ final class StuckWorkers {
    */
   void check() {
     Map<Thread, WorkerTask> found = new HashMap<>();
-    running.forEach(
-        (thread, task) -> {
-          if (task.location == null && ++task.checks > 1) {
-            inspect(thread, task);
-          }
-          if (task.location != null) {
-            found.put(thread, task);
-          }
-        });
+    running.forEach((thread, task) -> {
+      if (task.location == null && ++task.checks > 1) {
+        inspect(thread, task);
+      }
+      if (task.location != null) {
+        found.put(thread, task);
+      }
+    });
     stuck = found;
     resize(basePoolSize + Math.min(found.size(), MAX_REPLACED));
   }

@@ -120,20 +120,18 @@ class PackedApplicationTest {
     Files.createDirectories(rules.getParent());
     Files.writeString(rules, "static-state org.vendor.Library#text(String)");
 
-    assertThatThrownBy(
-            () ->
-                register(
-                    "package com.acme.text; public class Codes { public static String of(String s) { return s; } }"))
+    assertThatThrownBy(() ->
+            register(
+                "package com.acme.text; public class Codes { public static String of(String s) { return s; } }"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[static-state] Library.text() in Shop.run");
   }
 
   @Test
   void otherApplicationPackagesCountAsApplicationCode() {
-    assertThatThrownBy(
-            () ->
-                register(
-                    "package com.acme.text; public class Codes { public static String of(String s) { return s + System.nanoTime(); } }"))
+    assertThatThrownBy(() ->
+            register(
+                "package com.acme.text; public class Codes { public static String of(String s) { return s + System.nanoTime(); } }"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[clock] System.nanoTime() in Codes.of")
         .message()

@@ -391,15 +391,14 @@ class RefusedClassesTest {
 
   @Test
   void rejectsTwoClassesWithTheSameNameAndVersion(@TempDir Path directory) {
-    assertThatThrownBy(
-            () ->
-                Raftoral.node("n1")
-                    .listen("127.0.0.1:0")
-                    .peers("n1=127.0.0.1:0")
-                    .dataDir(directory)
-                    .register(OneOfSeveral.class)
-                    .register(SameName.class)
-                    .start())
+    assertThatThrownBy(() ->
+            Raftoral.node("n1")
+                .listen("127.0.0.1:0")
+                .peers("n1=127.0.0.1:0")
+                .dataDir(directory)
+                .register(OneOfSeveral.class)
+                .register(SameName.class)
+                .start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("workflow type OneOfSeveral version 1 is registered 2 times");
   }

@@ -369,10 +369,8 @@ class TypedClientTest {
       WorkflowRun<Turns> foundRun = node.client().find(Turns.class, "t");
       foundRun.signal(Turns::shout, "hey", 2);
       await()
-          .until(
-              () ->
-                  run.query(Turns::between, 0, 0).isEmpty()
-                      && foundRun.describe().summary().run() > 1);
+          .until(() ->
+              run.query(Turns::between, 0, 0).isEmpty() && foundRun.describe().summary().run() > 1);
       foundRun.signal(Turns::shout, "event-1", "ho", 3);
       foundRun.signal(Turns::shout, "event-1", "ho", 3);
       assertThat(run.result(MAX_WAIT))
@@ -394,9 +392,8 @@ class TypedClientTest {
       TypedRun<Parcel, Integer> tomorrow = node.client().with(later).start(Parcel::run, "tomorrow");
       tomorrow.signal(Parcel::ping);
       await()
-          .until(
-              () ->
-                  String.valueOf(tomorrow.describe().summary().activity()).contains("kind=timer"));
+          .until(() ->
+              String.valueOf(tomorrow.describe().summary().activity()).contains("kind=timer"));
       assertThat(tomorrow.describe().signals())
           .as("signals that are pending during the start delay")
           .containsExactly("ping");
@@ -530,12 +527,11 @@ class TypedClientTest {
           .hasMessageContaining("Checkout.run(Order) was called with (String)");
       assertThatThrownBy(() -> client.start(Checkout.class, "f"))
           .hasMessageContaining("Checkout.run(Order) was called with ()");
-      assertThatThrownBy(
-              () ->
-                  client.start(
-                      (Checkout each, Order order) -> each.run(new Order("y", 2)),
-                      "f",
-                      new Order("x", 1)))
+      assertThatThrownBy(() ->
+              client.start(
+                  (Checkout each, Order order) -> each.run(new Order("y", 2)),
+                  "f",
+                  new Order("x", 1)))
           .hasMessageContaining("Checkout must be started by its entry method, Checkout::run");
       assertThatThrownBy(
               () -> client.start(Checkout::run, "g", new Order("car", 999)).result(MAX_WAIT))

@@ -50,11 +50,10 @@ class MarkerScannerTest {
   @Test
   void findsMarkersInHelpersBranchesAndInstantiatedClasses() {
     assertThat(
-            markers(
-                (context, input) -> {
-                  Callable<Integer> branch = () -> Workflow.version("in-branch", 3);
-                  return helper(context) ? context.all(List.of(branch, new Step(context))) : "";
-                }))
+            markers((context, input) -> {
+              Callable<Integer> branch = () -> Workflow.version("in-branch", 3);
+              return helper(context) ? context.all(List.of(branch, new Step(context))) : "";
+            }))
         .isEqualTo(Map.of("in-helper", 1, "in-branch", 3, "in-object", 20_260_101));
   }
 
@@ -118,11 +117,10 @@ class MarkerScannerTest {
   @Test
   void ignoresComputedArguments() {
     assertThat(
-            markers(
-                (context, id) ->
-                    context.changed(id)
-                        || context.changed("a" + id)
-                        || context.version("b", id.length()) > 0))
+            markers((context, id) ->
+                context.changed(id)
+                    || context.changed("a" + id)
+                    || context.version("b", id.length()) > 0))
         .isEmpty();
   }
 

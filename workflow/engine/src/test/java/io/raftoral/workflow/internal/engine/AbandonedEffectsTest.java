@@ -86,12 +86,11 @@ class AbandonedEffectsTest {
 
   @Test
   void aRetryRunsConcurrentlyWithABodyThatIgnoresInterrupts() {
-    start(
-        (context, input) ->
-            uninterruptible(context, "e")
-                .withTimeout(SECOND)
-                .withRetry(RetryPolicy.exponential(3, SECOND))
-                .call());
+    start((context, input) ->
+        uninterruptible(context, "e")
+            .withTimeout(SECOND)
+            .withRetry(RetryPolicy.exponential(3, SECOND))
+            .call());
     cluster.advance(5_000);
     assertThat(calls).hasSize(2);
     assertThat(calls.getFirst().operationKey()).isEqualTo(calls.getLast().operationKey());
@@ -103,31 +102,30 @@ class AbandonedEffectsTest {
 
   @Test
   void abandoningAnEffectDoesNotAffectOtherBranches() {
-    start(
-        (context, input) ->
-            String.join(
-                " and ",
-                context.all(
-                    List.of(
-                        () ->
-                            uninterruptible(context, "deaf")
-                                .withTimeout(SECOND)
-                                .withRetry(RetryPolicy.exponential(3, SECOND))
-                                .call(),
-                        () ->
-                            context
-                                .sideEffect(
-                                    "once",
-                                    String.class,
-                                    effect -> {
-                                      calls.add(effect);
-                                      cluster.world.block();
-                                      cluster.world.call(effect);
-                                      return "once";
-                                    })
-                                .withTimeout(Duration.ofHours(1))
-                                .withDelivery(Delivery.AT_MOST_ONCE)
-                                .call()))));
+    start((context, input) ->
+        String.join(
+            " and ",
+            context.all(
+                List.of(
+                    () ->
+                        uninterruptible(context, "deaf")
+                            .withTimeout(SECOND)
+                            .withRetry(RetryPolicy.exponential(3, SECOND))
+                            .call(),
+                    () ->
+                        context
+                            .sideEffect(
+                                "once",
+                                String.class,
+                                effect -> {
+                                  calls.add(effect);
+                                  cluster.world.block();
+                                  cluster.world.call(effect);
+                                  return "once";
+                                })
+                            .withTimeout(Duration.ofHours(1))
+                            .withDelivery(Delivery.AT_MOST_ONCE)
+                            .call()))));
     cluster.advance(5_000);
     cluster.world.unblock();
     cluster.settle();
@@ -138,12 +136,11 @@ class AbandonedEffectsTest {
 
   @Test
   void aCancelledRunEndsAlthoughItsEffectDoesNot() {
-    start(
-        (context, input) ->
-            uninterruptible(context, "e")
-                .withTimeout(Duration.ofHours(1))
-                .withFinishOnCancel(false)
-                .call());
+    start((context, input) ->
+        uninterruptible(context, "e")
+            .withTimeout(Duration.ofHours(1))
+            .withFinishOnCancel(false)
+            .call());
     CompletableFuture<?> cancellation =
         cluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     cluster.advance(1_000);
@@ -154,17 +151,16 @@ class AbandonedEffectsTest {
 
   @Test
   void anAbandonedAtMostOnceEffectHasAnUnknownOutcome() {
-    start(
-        (context, input) -> {
-          try {
-            return uninterruptible(context, "e")
-                .withDelivery(Delivery.AT_MOST_ONCE)
-                .withTimeout(SECOND)
-                .call();
-          } catch (OutcomeUnknownException unknown) {
-            return "unknown";
-          }
-        });
+    start((context, input) -> {
+      try {
+        return uninterruptible(context, "e")
+            .withDelivery(Delivery.AT_MOST_ONCE)
+            .withTimeout(SECOND)
+            .call();
+      } catch (OutcomeUnknownException unknown) {
+        return "unknown";
+      }
+    });
     cluster.advance(5_000);
     assertThat(calls).hasSize(1);
     assertRunEnded(RunStatus.COMPLETED, "unknown");
@@ -173,19 +169,15 @@ class AbandonedEffectsTest {
 
   @Test
   void theNumberOfAbandonedEffectsIsBounded() {
-    start(
-        (context, input) -> {
-          for (int i = 0; ; i++) {
-            try {
-              uninterruptible(context, "e" + i)
-                  .withTimeout(SECOND)
-                  .withRetry(RetryPolicy.NONE)
-                  .call();
-            } catch (RuntimeException timedOut) {
-              // Continue with the next effect.
-            }
-          }
-        });
+    start((context, input) -> {
+      for (int i = 0; ; i++) {
+        try {
+          uninterruptible(context, "e" + i).withTimeout(SECOND).withRetry(RetryPolicy.NONE).call();
+        } catch (RuntimeException timedOut) {
+          // Continue with the next effect.
+        }
+      }
+    });
     cluster.advance(300_000);
     assertThat(calls).hasSize(101);
     assertThat(cluster.engine(1).status().leftEffects()).isEqualTo(100);

@@ -152,20 +152,19 @@ class ActivityTest {
   @Test
   void effectProgressCountsAsRunProgress() {
     TestCluster cluster =
-        started(
-            (context, input) ->
-                context
-                    .sideEffect(
-                        "copy",
-                        String.class,
-                        effect -> {
-                          currentCluster.get().world.call(effect);
-                          effect.progress().report(1);
-                          currentCluster.get().world.call(effect);
-                          return "done";
-                        })
-                    .withTimeout(Duration.ofHours(1))
-                    .call());
+        started((context, input) ->
+            context
+                .sideEffect(
+                    "copy",
+                    String.class,
+                    effect -> {
+                      currentCluster.get().world.call(effect);
+                      effect.progress().report(1);
+                      currentCluster.get().world.call(effect);
+                      return "done";
+                    })
+                .withTimeout(Duration.ofHours(1))
+                .call());
     cluster.world.block();
     cluster.advance(60_000);
     assertThat(stuckWorkflowIds(cluster, 3, Duration.ofSeconds(50))).containsExactly("w");
@@ -182,14 +181,12 @@ class ActivityTest {
   @Test
   void everyNodeShowsTheProgressOfARunningEffect() {
     TestCluster cluster =
-        started(
-            (context, input) ->
-                context
-                    .all(
-                        List.of(
-                            () -> copy(context, List.of(7)),
-                            () -> copy(context, "x".repeat(9_000))))
-                    .toString());
+        started((context, input) ->
+            context
+                .all(
+                    List.of(
+                        () -> copy(context, List.of(7)), () -> copy(context, "x".repeat(9_000))))
+                .toString());
     cluster.world.block();
     cluster.advance(1_000);
     for (int node = 1; node <= 3; node++) {
@@ -220,18 +217,17 @@ class ActivityTest {
   @Test
   void everyBranchReportsItsActivityAndAStuckOneRepresentsTheRun() {
     TestCluster cluster =
-        started(
-            (context, input) ->
-                String.join(
-                    "",
-                    context.all(
-                        List.of(
-                            () -> context.receive("go", String.class),
-                            () -> {
-                              context.sleep(Duration.ofSeconds(5));
-                              return "";
-                            },
-                            () -> call(context, "charge")))));
+        started((context, input) ->
+            String.join(
+                "",
+                context.all(
+                    List.of(
+                        () -> context.receive("go", String.class),
+                        () -> {
+                          context.sleep(Duration.ofSeconds(5));
+                          return "";
+                        },
+                        () -> call(context, "charge")))));
     cluster.world.block();
     cluster.settle();
 

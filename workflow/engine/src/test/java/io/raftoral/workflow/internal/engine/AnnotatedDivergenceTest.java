@@ -101,12 +101,11 @@ class AnnotatedDivergenceTest {
             .toList();
     assertThat(problems)
         .isNotEmpty()
-        .allSatisfy(
-            each -> {
-              assertThat(each.line())
-                  .containsPattern(
-                      "AnnotatedDivergenceTest\\$(Careless|Helper)\\..*\\(AnnotatedDivergenceTest.java:\\d+\\)");
-              assertThat(each.message()).contains(each.line());
-            });
+        .allSatisfy(each -> {
+          assertThat(each.line())
+              .containsPattern(
+                  "AnnotatedDivergenceTest\\$(Careless|Helper)\\..*\\(AnnotatedDivergenceTest.java:\\d+\\)");
+          assertThat(each.message()).contains(each.line());
+        });
   }
 }

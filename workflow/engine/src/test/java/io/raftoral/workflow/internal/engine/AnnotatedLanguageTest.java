@@ -475,10 +475,9 @@ class AnnotatedLanguageTest {
 
     public void run() {
       count++;
-      deeper(
-          () -> {
-            throw new IllegalStateException(trace(new Throwable()));
-          });
+      deeper(() -> {
+        throw new IllegalStateException(trace(new Throwable()));
+      });
     }
 
     private void deeper(Runnable runnable) {

@@ -278,9 +278,8 @@ class ApiEquivalenceTest {
       RunDescription run = cluster.describe(node, "w");
       List<String> lines = new ArrayList<>();
       run.journal()
-          .forEach(
-              each ->
-                  lines.add(each.kind() + " " + each.name() + " " + withoutFrames(each.value())));
+          .forEach(each ->
+              lines.add(each.kind() + " " + each.name() + " " + withoutFrames(each.value())));
       lines.add(run.summary().status() + " " + run.result() + " " + run.variables());
       if (run.summary().type().equals("approval")) {
         byte[] none = "null".getBytes(StandardCharsets.UTF_8);

@@ -126,13 +126,11 @@ class ArgumentsTest {
     List<RunDivergence> divergences = cluster.describe(1, "w").divergences();
     assertThat(divergences).extracting(RunDivergence::node).containsExactlyInAnyOrder("n2", "n3");
     assertThat(divergences)
-        .allSatisfy(
-            each -> {
-              assertThat(each.problem().message())
-                  .contains("argument ", " of @SideEffect Shop.", "ArgumentsTest.java:");
-              assertThat(each.problem().line())
-                  .contains("ArgumentsTest$Shop.run(ArgumentsTest.java:");
-            });
+        .allSatisfy(each -> {
+          assertThat(each.problem().message())
+              .contains("argument ", " of @SideEffect Shop.", "ArgumentsTest.java:");
+          assertThat(each.problem().line()).contains("ArgumentsTest$Shop.run(ArgumentsTest.java:");
+        });
     assertThat(cluster.engine(2).status().blockedRuns()).isZero();
     assertThat(cluster.engine(2).status().divergences()).isEqualTo(1);
   }

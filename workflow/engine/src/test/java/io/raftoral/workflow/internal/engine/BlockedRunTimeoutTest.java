@@ -39,11 +39,10 @@ class BlockedRunTimeoutTest {
   }
 
   private String orderInSaga(WorkflowContext context, String input) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> call(context, ledger, "refund"));
-          return order(context, input);
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> call(context, ledger, "refund"));
+      return order(context, input);
+    });
   }
 
   private static RacingCluster start(WorkflowType<?, ?> type) {
@@ -108,16 +107,15 @@ class BlockedRunTimeoutTest {
   @EnumSource(names = {"THREADS", "EDITION_3"})
   void aBranchThatIsAboutToBlockKeepsItsSagaAlsoInAStoredThreadsRun(Rules rules) {
     var type =
-        rules.type(
-            (context, input) -> {
-              Callable<String> other = () -> context.receive("other", String.class);
-              Callable<String> order =
-                  () -> {
-                    call(context, new ArrayList<>(), firstEffect);
-                    return orderInSaga(context, input);
-                  };
-              return context.all(List.of(other, order)).toString();
-            });
+        rules.type((context, input) -> {
+          Callable<String> other = () -> context.receive("other", String.class);
+          Callable<String> order =
+              () -> {
+                call(context, new ArrayList<>(), firstEffect);
+                return orderInSaga(context, input);
+              };
+          return context.all(List.of(other, order)).toString();
+        });
     RacingCluster cluster = start(type);
     block(cluster, type);
     cluster.signal("other", "a");
@@ -155,14 +153,12 @@ class BlockedRunTimeoutTest {
   @Test
   void aCompensationThatWasBlockedGetsAWholeHour() {
     var type =
-        type(
-            (context, input) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(
-                          () -> call(context, ledger, context.receive("undo", String.class)));
-                      return order(context, input);
-                    }));
+        type((context, input) ->
+            context.saga(saga -> {
+              saga.compensateWith(
+                  () -> call(context, ledger, context.receive("undo", String.class)));
+              return order(context, input);
+            }));
     RacingCluster cluster = start(type);
     cluster.nodes.advance(TIMEOUT_MS);
     block(cluster, type);
@@ -183,22 +179,21 @@ class BlockedRunTimeoutTest {
       boolean inActiveBranch, boolean inStalledBranch, int refunds, @TempDir Path directory)
       throws IOException {
     var type =
-        Rules.THREADS.type(
-            (context, input) -> {
-              Callable<String> active =
-                  () -> {
-                    context.sleep(Duration.ofSeconds(10));
-                    return inActiveBranch
-                        ? orderInSaga(context, input)
-                        : call(context, ledger, context.receive("late", String.class));
-                  };
-              Callable<String> stalled =
-                  () -> {
-                    var _ = context.sideEffect("load", String.class, _ -> "x".repeat(2_000)).call();
-                    return inStalledBranch ? orderInSaga(context, input) : "";
-                  };
-              return context.all(List.of(active, stalled)).toString();
-            });
+        Rules.THREADS.type((context, input) -> {
+          Callable<String> active =
+              () -> {
+                context.sleep(Duration.ofSeconds(10));
+                return inActiveBranch
+                    ? orderInSaga(context, input)
+                    : call(context, ledger, context.receive("late", String.class));
+              };
+          Callable<String> stalled =
+              () -> {
+                var _ = context.sideEffect("load", String.class, _ -> "x".repeat(2_000)).call();
+                return inStalledBranch ? orderInSaga(context, input) : "";
+              };
+          return context.all(List.of(active, stalled)).toString();
+        });
     Path objects = Files.createDirectory(directory.resolve("objects"));
     var store = PayloadStore.of(ObjectStore.directory(objects)).withThresholdBytes(1024);
     RacingCluster cluster = new RacingCluster(type);

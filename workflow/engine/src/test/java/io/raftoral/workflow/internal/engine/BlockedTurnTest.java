@@ -63,23 +63,24 @@ class BlockedTurnTest {
 
   private void assertPathAfterTheBug(OldRules rules, boolean inHandler, String path) {
     WorkflowType<String, String> type =
-        type((context, _) -> {
-              if (inHandler) {
-                context.onSignal("go", String.class, _ -> ship(context));
-                charge(context);
-              } else {
-                context.all(
-                    List.<Callable<String>>of(
-                        () -> charge(context),
-                        () -> charge(context),
-                        () -> {
-                          context.receive("go", String.class);
-                          return ship(context);
-                        }));
-              }
-              context.sleep(Duration.ofSeconds(40));
-              return "done";
-            })
+        type(
+                (context, _) -> {
+                  if (inHandler) {
+                    context.onSignal("go", String.class, _ -> ship(context));
+                    charge(context);
+                  } else {
+                    context.all(
+                        List.<Callable<String>>of(
+                            () -> charge(context),
+                            () -> charge(context),
+                            () -> {
+                              context.receive("go", String.class);
+                              return ship(context);
+                            }));
+                  }
+                  context.sleep(Duration.ofSeconds(40));
+                  return "done";
+                })
             .withSuspendOn(List.of(NullPointerException.class));
     RacingCluster run = new RacingCluster(type.withOldRules(rules));
     bank.add(run.nodes.world);

@@ -102,24 +102,22 @@ class BranchesTest extends Scenarios {
   @Test
   void effectsOfBranchesRunConcurrentlyWithDistinctKeys() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              List<Callable<String>> tasks = new ArrayList<>();
-              for (int i = 0; i < 3; i++) {
-                tasks.add(
-                    () ->
-                        context
-                            .sideEffect(
-                                "e",
-                                String.class,
-                                effect -> {
-                                  cluster.get().world.call(effect);
-                                  return effect.idempotencyKey();
-                                })
-                            .call());
-              }
-              return String.join(" ", context.all(tasks));
-            });
+        started((context, input) -> {
+          List<Callable<String>> tasks = new ArrayList<>();
+          for (int i = 0; i < 3; i++) {
+            tasks.add(() ->
+                context
+                    .sideEffect(
+                        "e",
+                        String.class,
+                        effect -> {
+                          cluster.get().world.call(effect);
+                          return effect.idempotencyKey();
+                        })
+                    .call());
+          }
+          return String.join(" ", context.all(tasks));
+        });
     long run = testCluster.describe(1, "w").summary().run();
     String prefix = "test-\\w+/w/" + run + "/";
     String keys = "1.0.2 1.1.2 1.2.2";
@@ -130,19 +128,18 @@ class BranchesTest extends Scenarios {
   @Test
   void aBranchCanAssignAVariableOfAnotherBranch() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> mainVariable = context.replicated("mine", String.class, "m");
-              return String.join(
-                  "",
-                  context.<String>all(
-                      List.of(
-                          mainVariable::get,
-                          () -> {
-                            mainVariable.set("x");
-                            return "assigned";
-                          })));
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> mainVariable = context.replicated("mine", String.class, "m");
+          return String.join(
+              "",
+              context.<String>all(
+                  List.of(
+                      mainVariable::get,
+                      () -> {
+                        mainVariable.set("x");
+                        return "assigned";
+                      })));
+        });
 
     assertThat(testCluster.describe(2, "w").variables()).containsEntry("mine", "\"x\"");
   }
@@ -151,13 +148,12 @@ class BranchesTest extends Scenarios {
   void aBranchIsWokenByTheChildThatItWaitsForAndNoOther() {
     int childCount = 200;
     TestCluster testCluster =
-        started(
-            (context, input) ->
-                context
-                    .<Integer, String>all(
-                        IntStream.range(0, childCount).boxed().toList(),
-                        i -> context.startChild(CHILD, "w-" + i, "wait").result())
-                    .toString());
+        started((context, input) ->
+            context
+                .<Integer, String>all(
+                    IntStream.range(0, childCount).boxed().toList(),
+                    i -> context.startChild(CHILD, "w-" + i, "wait").result())
+                .toString());
     long before = testCluster.runtime.turns();
     var signalResponse =
         testCluster
@@ -197,18 +193,17 @@ class BranchesTest extends Scenarios {
   void pendingBranchesKeepWaitingWhileTheRunIsSuspendedForDays() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster testCluster =
-          started(
-              (context, input) -> {
-                Instant startTime = context.now();
-                context.<Integer, Integer>all(
-                    List.of(1, 2, 3, 4, 5),
-                    2,
-                    i -> {
-                      context.sleep(Duration.ofDays(i));
-                      return i;
-                    });
-                return String.valueOf(Duration.between(startTime, context.now()).toDays());
-              });
+          started((context, input) -> {
+            Instant startTime = context.now();
+            context.<Integer, Integer>all(
+                List.of(1, 2, 3, 4, 5),
+                2,
+                i -> {
+                  context.sleep(Duration.ofDays(i));
+                  return i;
+                });
+            return String.valueOf(Duration.between(startTime, context.now()).toDays());
+          });
       testCluster.advance(Duration.ofDays(2).toMillis());
       make(trouble, testCluster);
       testCluster.advance(Duration.ofDays(8).toMillis());
@@ -222,25 +217,22 @@ class BranchesTest extends Scenarios {
   void theBranchConcurrencyLimitHoldsAfterAFailover() {
     AtomicInteger startedEffects = new AtomicInteger();
     TestCluster testCluster =
-        started(
-            (context, input) ->
-                context
-                    .<Integer, Integer>all(
-                        IntStream.range(0, 100).boxed().toList(),
-                        3,
-                        i -> {
-                          context.sleep(Duration.ofSeconds(1));
-                          int one =
-                              context
-                                  .sideEffect(
-                                      "e",
-                                      Integer.class,
-                                      effect -> startedEffects.incrementAndGet())
-                                  .call();
-                          context.sleep(Duration.ofSeconds(1));
-                          return one;
-                        })
-                    .toString());
+        started((context, input) ->
+            context
+                .<Integer, Integer>all(
+                    IntStream.range(0, 100).boxed().toList(),
+                    3,
+                    i -> {
+                      context.sleep(Duration.ofSeconds(1));
+                      int one =
+                          context
+                              .sideEffect(
+                                  "e", Integer.class, effect -> startedEffects.incrementAndGet())
+                              .call();
+                      context.sleep(Duration.ofSeconds(1));
+                      return one;
+                    })
+                .toString());
     assertThat(startedEffects).hasValue(0);
     testCluster.advance(1_500);
     assertThat(startedEffects).hasValue(3);
@@ -254,25 +246,24 @@ class BranchesTest extends Scenarios {
   void aFailureAlsoEndsPendingBranches() {
     List<String> effects = new ArrayList<>();
     TestCluster testCluster =
-        started(
-            (context, input) ->
-                context
-                    .<Integer, String>all(
-                        IntStream.range(0, 50).boxed().toList(),
-                        1,
-                        i -> {
-                          context
-                              .sideEffect(
-                                  "e" + i,
-                                  Void.class,
-                                  effect -> {
-                                    effects.add(effect.effect());
-                                    return null;
-                                  })
-                              .call();
-                          throw new IllegalStateException("part " + i);
-                        })
-                    .toString());
+        started((context, input) ->
+            context
+                .<Integer, String>all(
+                    IntStream.range(0, 50).boxed().toList(),
+                    1,
+                    i -> {
+                      context
+                          .sideEffect(
+                              "e" + i,
+                              Void.class,
+                              effect -> {
+                                effects.add(effect.effect());
+                                return null;
+                              })
+                          .call();
+                      throw new IllegalStateException("part " + i);
+                    })
+                .toString());
     assertThat(testCluster.describe(2, "w").failureMessage()).contains("part 0");
     assertThat(effects).containsExactly("e0");
   }

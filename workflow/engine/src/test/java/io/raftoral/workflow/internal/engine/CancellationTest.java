@@ -35,14 +35,13 @@ class CancellationTest extends Scenarios {
    */
   private void assertCancelledBefore(WorkflowCode<String, String> next) {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              try {
-                return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call();
-              } catch (OutcomeUnknownException interrupted) {
-                return next.run(context, input);
-              }
-            });
+        started((context, input) -> {
+          try {
+            return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call();
+          } catch (OutcomeUnknownException interrupted) {
+            return next.run(context, input);
+          }
+        });
     CompletableFuture<?> cancellation =
         testCluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     testCluster.settle();
@@ -66,12 +65,11 @@ class CancellationTest extends Scenarios {
   @Test
   void aRunIsCancelledWhenAllBranchesOfAnyAreCancelled() {
     TestCluster testCluster =
-        started(
-            (context, input) ->
-                context.any(
-                    List.of(
-                        () -> context.receive("a", String.class),
-                        () -> context.receive("b", String.class))));
+        started((context, input) ->
+            context.any(
+                List.of(
+                    () -> context.receive("a", String.class),
+                    () -> context.receive("b", String.class))));
     CompletableFuture<?> cancellation =
         testCluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     testCluster.settle();
@@ -82,21 +80,20 @@ class CancellationTest extends Scenarios {
   @Test
   void aBranchThatHasLostARaceIsTheOnlyOneWhoseEffectIsInterrupted() {
     TestCluster testCluster =
-        started(
-            (context, input) ->
-                String.join(
-                    " ",
-                    context.<String>all(
-                        List.of(
-                            () -> blockingEffect(context).call(),
-                            () ->
-                                context.race(
-                                    List.of(
-                                        () -> {
-                                          context.sleep(Duration.ofSeconds(1));
-                                          return "first";
-                                        },
-                                        () -> context.receive("never", String.class)))))));
+        started((context, input) ->
+            String.join(
+                " ",
+                context.<String>all(
+                    List.of(
+                        () -> blockingEffect(context).call(),
+                        () ->
+                            context.race(
+                                List.of(
+                                    () -> {
+                                      context.sleep(Duration.ofSeconds(1));
+                                      return "first";
+                                    },
+                                    () -> context.receive("never", String.class)))))));
     testCluster.advance(2_000);
     assertThat(testCluster.world.interruptions()).isZero();
     testCluster.world.unblock();
@@ -107,19 +104,17 @@ class CancellationTest extends Scenarios {
   @Test
   void cancellationDoesNotInterruptACompensatingSaga() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              try {
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> blockingEffect(context).call());
-                      throw new IllegalStateException("the third step fails");
-                    });
-              } catch (IllegalStateException failed) {
-                context.receive("never", String.class);
-              }
-              return "no";
+        started((context, input) -> {
+          try {
+            context.saga(saga -> {
+              saga.compensateWith(() -> blockingEffect(context).call());
+              throw new IllegalStateException("the third step fails");
             });
+          } catch (IllegalStateException failed) {
+            context.receive("never", String.class);
+          }
+          return "no";
+        });
     CompletableFuture<?> cancellation =
         testCluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     testCluster.settle();

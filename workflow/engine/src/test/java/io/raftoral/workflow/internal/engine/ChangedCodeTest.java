@@ -157,9 +157,8 @@ class ChangedCodeTest {
 
     deploy(
         cluster,
-        order(
-            (context, input) ->
-                context.changed(id) ? after.apply(context, input) : before.apply(context, input)));
+        order((context, input) ->
+            context.changed(id) ? after.apply(context, input) : before.apply(context, input)));
     assertThat(cluster.describe(2, "open").problem()).isNull();
     cluster.submit("order", "fresh", "\"\"");
     cluster.advance(5_000);
@@ -180,9 +179,8 @@ class ChangedCodeTest {
     TestCluster cluster = TestCluster.unopened(3, config -> config, deterministicType);
     cluster.node(3).registered =
         List.of(
-            order(
-                (context, input) ->
-                    assignStatus(context, String.valueOf(System.identityHashCode(context)))));
+            order((context, input) ->
+                assignStatus(context, String.valueOf(System.identityHashCode(context)))));
     cluster.open();
     cluster.elect(1);
     cluster.settle();

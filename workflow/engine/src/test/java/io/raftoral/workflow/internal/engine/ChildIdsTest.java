@@ -42,36 +42,33 @@ class ChildIdsTest extends Scenarios {
   @Test
   void aSecondChildOfTheSameIdWithAnotherInputIsRefused() {
     assertThat(
-            resultAfterFailover(
-                (context, input) -> {
-                  ChildWorkflow<String> first = child(context, "one");
-                  return childResultOrErrorCode(context, "two")
-                      + " "
-                      + first.result()
-                      + " "
-                      + childResultOrErrorCode(context, "three");
-                }))
+            resultAfterFailover((context, input) -> {
+              ChildWorkflow<String> first = child(context, "one");
+              return childResultOrErrorCode(context, "two")
+                  + " "
+                  + first.result()
+                  + " "
+                  + childResultOrErrorCode(context, "three");
+            }))
         .isEqualTo("\"ID_IN_USE one ID_IN_USE\"");
   }
 
   @Test
   void aNewLeaderAlsoRejectsAConflictingChildId() {
     assertThat(
-            resultAfterFailover(
-                (context, input) -> {
-                  ChildWorkflow<String> first = child(context, "one");
-                  context.sleep(Duration.ofSeconds(5));
-                  return childResultOrErrorCode(context, "two") + " " + first.result();
-                }))
+            resultAfterFailover((context, input) -> {
+              ChildWorkflow<String> first = child(context, "one");
+              context.sleep(Duration.ofSeconds(5));
+              return childResultOrErrorCode(context, "two") + " " + first.result();
+            }))
         .isEqualTo("\"ID_IN_USE one\"");
   }
 
   @Test
   void anIdenticalSecondStartIsRefused() {
     assertThat(
-            resultAfterFailover(
-                (context, input) ->
-                    child(context, "one").result() + childResultOrErrorCode(context, "one")))
+            resultAfterFailover((context, input) ->
+                child(context, "one").result() + childResultOrErrorCode(context, "one")))
         .isEqualTo("\"oneID_IN_USE\"");
   }
 }

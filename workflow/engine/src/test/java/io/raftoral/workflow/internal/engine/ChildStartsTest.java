@@ -34,17 +34,15 @@ class ChildStartsTest {
       type(
           "child",
           (context, input) ->
-              context.saga(
-                  saga -> {
-                    saga.compensateWith(
-                        () -> {
-                          context.sleep(SECOND);
-                          call(context, ledger, "undo");
-                        });
-                    call(context, ledger, "book" + input);
-                    context.sleep(SECOND);
-                    return "booked";
-                  }));
+              context.saga(saga -> {
+                saga.compensateWith(() -> {
+                  context.sleep(SECOND);
+                  call(context, ledger, "undo");
+                });
+                call(context, ledger, "book" + input);
+                context.sleep(SECOND);
+                return "booked";
+              }));
 
   private void assertSecondStartIsVisible(Rules rules, RacingCluster cluster) {
     RunDescription run = cluster.finish();
@@ -60,10 +58,9 @@ class ChildStartsTest {
   void aRepeatedIdIsRefusedOrReportedInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) ->
-                    context.startChild(child, "c", "").result()
-                        + context.startChild(child, "c", "").result()),
+            rules.type((context, _) ->
+                context.startChild(child, "c", "").result()
+                    + context.startChild(child, "c", "").result()),
             child);
     assertSecondStartIsVisible(rules, cluster);
   }
@@ -73,11 +70,10 @@ class ChildStartsTest {
   void anIdFromBeforeContinueAsNewIsRefusedOrReportedInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, input) -> {
-                  ChildWorkflow<String> started = context.startChild(child, "c", input);
-                  return input.isEmpty() ? context.continueAsNew(started.result()) : "done";
-                }),
+            rules.type((context, input) -> {
+              ChildWorkflow<String> started = context.startChild(child, "c", input);
+              return input.isEmpty() ? context.continueAsNew(started.result()) : "done";
+            }),
             child);
     assertSecondStartIsVisible(rules, cluster);
   }
@@ -87,14 +83,13 @@ class ChildStartsTest {
   void aRestartedParentReplacesItsChildAfterTheCompensationAlsoInAStoredRun(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  ChildWorkflow<String> started = context.startChild(child, "c", "");
-                  if (context.receive("go", String.class).equals("fail")) {
-                    throw new IllegalStateException();
-                  }
-                  return started.result();
-                }),
+            rules.type((context, _) -> {
+              ChildWorkflow<String> started = context.startChild(child, "c", "");
+              if (context.receive("go", String.class).equals("fail")) {
+                throw new IllegalStateException();
+              }
+              return started.result();
+            }),
             child);
     cluster.signal("go", "fail");
     for (int i = 0; i < (rules.includeEdition2() ? 2 : 1); i++) {
@@ -112,19 +107,18 @@ class ChildStartsTest {
   private void loseRace(Rules rules, Consumer<WorkflowContext> loser) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  String winner =
-                      context.race(
-                          List.<Callable<String>>of(
-                              () -> {
-                                loser.accept(context);
-                                return "finished";
-                              },
-                              () -> context.receive("stop", String.class)));
-                  context.sleep(SECOND.multipliedBy(5));
-                  return winner;
-                }),
+            rules.type((context, _) -> {
+              String winner =
+                  context.race(
+                      List.<Callable<String>>of(
+                          () -> {
+                            loser.accept(context);
+                            return "finished";
+                          },
+                          () -> context.receive("stop", String.class)));
+              context.sleep(SECOND.multipliedBy(5));
+              return winner;
+            }),
             child);
     cluster.signal("stop", "stopped");
     cluster.nodes.elect(2);
@@ -137,15 +131,13 @@ class ChildStartsTest {
     loseRace(
         rules,
         context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () -> {
-                        context.sleep(SECOND.multipliedBy(3));
-                        call(context, ledger, "refund");
-                      });
-                  return context.startChild(child, "c", "").result();
-                }));
+            context.saga(saga -> {
+              saga.compensateWith(() -> {
+                context.sleep(SECOND.multipliedBy(3));
+                call(context, ledger, "refund");
+              });
+              return context.startChild(child, "c", "").result();
+            }));
     assertThat(ledger)
         .isEqualTo(
             rules.includeEdition2()
@@ -169,20 +161,19 @@ class ChildStartsTest {
   void aFailedBranchCancelsTheChildOfItsSibling() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  try {
-                    return context
-                        .all(
-                            List.<Callable<String>>of(
-                                () -> context.startChild(child, "c", "").result(),
-                                () -> call(context, ledger, context.receive("do", String.class))))
-                        .toString();
-                  } catch (SideEffectFailedException _) {
-                    context.sleep(SECOND.multipliedBy(5));
-                    return "failed";
-                  }
-                }),
+            type((context, _) -> {
+              try {
+                return context
+                    .all(
+                        List.<Callable<String>>of(
+                            () -> context.startChild(child, "c", "").result(),
+                            () -> call(context, ledger, context.receive("do", String.class))))
+                    .toString();
+              } catch (SideEffectFailedException _) {
+                context.sleep(SECOND.multipliedBy(5));
+                return "failed";
+              }
+            }),
             child);
     cluster.signal("do", "fail");
     cluster.assertResult("failed");
@@ -193,14 +184,13 @@ class ChildStartsTest {
   void aChildThatALosingBranchOnlyAwaitsKeepsRunning() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  ChildWorkflow<String> started = context.startChild(child, "c", "");
-                  return context.race(
-                          List.<Callable<String>>of(
-                              started::result, () -> context.receive("stop", String.class)))
-                      + started.result();
-                }),
+            type((context, _) -> {
+              ChildWorkflow<String> started = context.startChild(child, "c", "");
+              return context.race(
+                      List.<Callable<String>>of(
+                          started::result, () -> context.receive("stop", String.class)))
+                  + started.result();
+            }),
             child);
     cluster.signal("stop", "late, ");
     cluster.assertResult("late, booked");
@@ -230,10 +220,9 @@ class ChildStartsTest {
   void theRemedyLetsTheChildOfAStoredEdition1ParentFinish() {
     RacingCluster cluster =
         RacingCluster.running(
-            Rules.EDITION_1.type(
-                (context, _) ->
-                    awaitDespiteCancellation(
-                        context.startChild(child, "c", "", ParentClosePolicy.TERMINATE))),
+            Rules.EDITION_1.type((context, _) ->
+                awaitDespiteCancellation(
+                    context.startChild(child, "c", "", ParentClosePolicy.TERMINATE))),
             child);
     cluster.cancel();
     cluster.assertResult("booked");

@@ -68,24 +68,23 @@ class ChildStepRetryTest {
   @ParameterizedTest
   @MethodSource("reactions")
   void aRetryIsRefusedOnceAnAncestorHasContinued(Reaction reaction, int depth) {
-    run(
-        context -> {
-          try {
-            return pay(context, depth);
-          } catch (RuntimeException failure) {
-            switch (reaction) {
-              case SLEEPS -> context.sleep(Duration.ofDays(1));
-              case AWAITS_SIGNAL -> context.receive("card", String.class);
-              case RETURNS -> {}
-              case CONTINUES_AS_NEW -> context.continueAsNew("next");
-              case REFUNDS -> {
-                call(context, "refund");
-                throw failure;
-              }
-            }
-            return "unpaid";
+    run(context -> {
+      try {
+        return pay(context, depth);
+      } catch (RuntimeException failure) {
+        switch (reaction) {
+          case SLEEPS -> context.sleep(Duration.ofDays(1));
+          case AWAITS_SIGNAL -> context.receive("card", String.class);
+          case RETURNS -> {}
+          case CONTINUES_AS_NEW -> context.continueAsNew("next");
+          case REFUNDS -> {
+            call(context, "refund");
+            throw failure;
           }
-        });
+        }
+        return "unpaid";
+      }
+    });
 
     assertRefused(reaction.refusal());
     if (reaction != Reaction.REFUNDS || depth > 0) {
@@ -107,15 +106,14 @@ class ChildStepRetryTest {
 
   @Test
   void theAdviceCoversAChildInABranchAndAReplacedException() {
-    run(
-        context -> {
-          try {
-            context.all(List.of(0, 1), i -> i == 0 ? pay(context, 0) : call(context, "reserve"));
-          } catch (RuntimeException _) {
-            throw new IllegalStateException("unpaid");
-          }
-          return call(context, "ship");
-        });
+    run(context -> {
+      try {
+        context.all(List.of(0, 1), i -> i == 0 ? pay(context, 0) : call(context, "reserve"));
+      } catch (RuntimeException _) {
+        throw new IllegalStateException("unpaid");
+      }
+      return call(context, "ship");
+    });
 
     followAdvice("w");
     cluster.assertBooked("reserve", "charge", "ship");
@@ -123,12 +121,11 @@ class ChildStepRetryTest {
 
   @Test
   void theAdviceCoversEveryFailedChild() {
-    run(
-        context -> {
-          var second = context.startChild(child, "second", "0");
-          context.sleep(Duration.ofSeconds(3));
-          return pay(context, 0) + second.result() + call(context, "ship");
-        });
+    run(context -> {
+      var second = context.startChild(child, "second", "0");
+      context.sleep(Duration.ofSeconds(3));
+      return pay(context, 0) + second.result() + call(context, "ship");
+    });
 
     followAdvice("w");
     cluster.assertBooked("charge", "charge", "ship");
@@ -145,15 +142,14 @@ class ChildStepRetryTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aFailureThatTheParentHasNotReceivedIsRetried(boolean awaitsLater) {
-    run(
-        context -> {
-          var payment = context.startChild(child, "c0", "0", ParentClosePolicy.ABANDON);
-          if (awaitsLater) {
-            context.sleep(Duration.ofSeconds(15));
-            payment.result();
-          }
-          return call(context, "ship");
-        });
+    run(context -> {
+      var payment = context.startChild(child, "c0", "0", ParentClosePolicy.ABANDON);
+      if (awaitsLater) {
+        context.sleep(Duration.ofSeconds(15));
+        payment.result();
+      }
+      return call(context, "ship");
+    });
 
     followAdvice("c0");
     cluster.assertBooked("charge", "ship");
@@ -161,14 +157,13 @@ class ChildStepRetryTest {
 
   @Test
   void anOnlyChildKeepsItsKeyOnceItsParentIsDeleted() {
-    run(
-        context -> {
-          try {
-            return pay(context, 0);
-          } catch (RuntimeException _) {
-            return "1 failed";
-          }
-        });
+    run(context -> {
+      try {
+        return pay(context, 0);
+      } catch (RuntimeException _) {
+        return "1 failed";
+      }
+    });
 
     cluster.client.delete("w");
     cluster.client.retryStep("c0", "");
@@ -191,68 +186,59 @@ class ChildStepRetryTest {
   @ParameterizedTest
   @EnumSource(names = {"SLEEPS", "AWAITS_SIGNAL", "REFUNDS"})
   void anItemIsNotRetriedIfItsBatchMayHandleTheFailure(Reaction reaction) {
-    run(
-        context ->
-            batch(context, true)
-                + switch (reaction) {
-                  case SLEEPS -> pause(context, Duration.ofDays(1));
-                  case AWAITS_SIGNAL -> context.receive("card", String.class);
-                  default -> call(context, "refund");
-                });
+    run(context ->
+        batch(context, true)
+            + switch (reaction) {
+              case SLEEPS -> pause(context, Duration.ofDays(1));
+              case AWAITS_SIGNAL -> context.receive("card", String.class);
+              default -> call(context, "refund");
+            });
     assertRefused(reaction.refusal());
   }
 
   @Test
   void alternativeChildrenAreNoBatch() {
-    run(
-        context ->
-            context.any(
-                List.<Callable<String>>of(
-                    () -> pay(context, 0),
-                    () -> context.startChild(child, "other", "PT5S").result())));
+    run(context ->
+        context.any(
+            List.<Callable<String>>of(
+                () -> pay(context, 0), () -> context.startChild(child, "other", "PT5S").result())));
     assertRefused(CONTINUED);
   }
 
   @Test
   void repeatedAttemptsAreNoBatch() {
-    run(
-        context ->
-            outcome(context.startChild(child, "first", "0"))
-                + outcome(context.startChild(child, "c0", "0")));
+    run(context ->
+        outcome(context.startChild(child, "first", "0"))
+            + outcome(context.startChild(child, "c0", "0")));
     assertRefused(CONTINUED);
   }
 
   @ParameterizedTest
   @CsvSource({"0, PT1H", "1, PT1H", "1, PT1S"})
   void aDescendantIsNotRetriedOnceItsCompensationHasCaughtTheFailure(int depth, Duration delay) {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () -> {
-                        try {
-                          pay(context, depth);
-                        } catch (RuntimeException _) {
-                          context.sleep(delay);
-                          call(context, "invoice");
-                        }
-                      });
-                  throw new IllegalStateException("sold out");
-                }));
+    run(context ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> {
+            try {
+              pay(context, depth);
+            } catch (RuntimeException _) {
+              context.sleep(delay);
+              call(context, "invoice");
+            }
+          });
+          throw new IllegalStateException("sold out");
+        }));
     assertRefused(delay.toHours() > 0 ? STILL_OPEN : CONTINUED);
   }
 
   @Test
   void aChildIsRetriedOnceTheOtherCompensationsHaveEnded() {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> context.sleep(Duration.ofDays(1)));
-                  saga.compensateWith(() -> pay(context, 0));
-                  throw new IllegalStateException("sold out");
-                }));
+    run(context ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> context.sleep(Duration.ofDays(1)));
+          saga.compensateWith(() -> pay(context, 0));
+          throw new IllegalStateException("sold out");
+        }));
     assertRefused(STILL_OPEN);
     cluster.racing.nodes.advance(Duration.ofDays(1).toMillis());
     followAdvice("c0");
@@ -303,14 +289,12 @@ class ChildStepRetryTest {
 
   @Test
   void aDescendantOfACompensationIsRetried() {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> pay(context, 1));
-                  call(context, "reserve");
-                  throw new IllegalStateException("sold out");
-                }));
+    run(context ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> pay(context, 1));
+          call(context, "reserve");
+          throw new IllegalStateException("sold out");
+        }));
 
     followAdvice("c0");
     cluster.assertBooked("reserve", "charge");
@@ -319,21 +303,18 @@ class ChildStepRetryTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aChildThatIsACompensationIsRetried(boolean awaited) {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> call(context, "release"));
-                  saga.compensateWith(
-                      () -> {
-                        var fee = context.startChild(child, "c0", "0", ParentClosePolicy.ABANDON);
-                        if (awaited) {
-                          fee.result();
-                        }
-                      });
-                  saga.compensateWith(() -> call(context, "notify"));
-                  throw new IllegalStateException("sold out");
-                }));
+    run(context ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> call(context, "release"));
+          saga.compensateWith(() -> {
+            var fee = context.startChild(child, "c0", "0", ParentClosePolicy.ABANDON);
+            if (awaited) {
+              fee.result();
+            }
+          });
+          saga.compensateWith(() -> call(context, "notify"));
+          throw new IllegalStateException("sold out");
+        }));
 
     followAdvice("c0");
     cluster.assertBooked("notify", "charge", "release");
@@ -341,20 +322,17 @@ class ChildStepRetryTest {
 
   @Test
   void aChildIsNotRetriedOnceItsCompensationHasUsedAFallback() {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () -> {
-                        try {
-                          pay(context, 0);
-                        } catch (RuntimeException _) {
-                          call(context, "invoice");
-                        }
-                      });
-                  throw new IllegalStateException("sold out");
-                }));
+    run(context ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> {
+            try {
+              pay(context, 0);
+            } catch (RuntimeException _) {
+              call(context, "invoice");
+            }
+          });
+          throw new IllegalStateException("sold out");
+        }));
 
     assertThatThrownBy(() -> cluster.client.retryStep("c0", ""))
         .isInstanceOf(RefusedException.class)
@@ -367,22 +345,20 @@ class ChildStepRetryTest {
         type(
             "payment",
             (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, "refund"));
-                      return call(context, "charge");
-                    }));
+                context.saga(saga -> {
+                  saga.compensateWith(() -> call(context, "refund"));
+                  return call(context, "charge");
+                }));
     cluster.down.add("refund");
     cluster.run(
         payment,
-        type(
-            (context, _) -> {
-              try {
-                return context.startChild(payment, "c0", "").result();
-              } catch (RuntimeException _) {
-                return "unpaid";
-              }
-            }));
+        type((context, _) -> {
+          try {
+            return context.startChild(payment, "c0", "").result();
+          } catch (RuntimeException _) {
+            return "unpaid";
+          }
+        }));
     cluster.down.clear();
     cluster.client.retryStep("c0", "refund");
 

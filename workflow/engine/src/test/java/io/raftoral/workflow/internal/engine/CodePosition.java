@@ -46,20 +46,18 @@ enum CodePosition {
       case SAGA -> context.saga(_ -> code.get());
       case COMPENSATION -> {
         try {
-          yield context.<String, RuntimeException>saga(
-              saga -> {
-                saga.compensateWith(() -> results.add(code.get()));
-                throw new UnsupportedOperationException("out of stock");
-              });
+          yield context.<String, RuntimeException>saga(saga -> {
+            saga.compensateWith(() -> results.add(code.get()));
+            throw new UnsupportedOperationException("out of stock");
+          });
         } catch (UnsupportedOperationException _) {
           yield results.getFirst();
         }
       }
       case SHIELDED ->
-          context.shielded(
-              () -> {
-                return code.get();
-              });
+          context.shielded(() -> {
+            return code.get();
+          });
     };
   }
 }

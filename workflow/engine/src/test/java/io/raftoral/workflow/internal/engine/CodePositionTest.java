@@ -185,19 +185,18 @@ class CodePositionTest {
             new Layout(0, List.of(), List.of(), 9_000, 0),
             context -> {
               try {
-                return context.<String, RuntimeException>saga(
-                    saga -> {
-                      saga.compensateWith(call(context, "undo b", 0)::call);
-                      throw new UnsupportedOperationException(
-                          context.race(
-                              List.<Callable<String>>of(
-                                  () -> context.saga(_ -> bookAndWait(context)),
-                                  call(context, "b", 3_000).withFinishOnCancel()::call,
-                                  () -> {
-                                    context.sleep(SECOND);
-                                    return "expired";
-                                  })));
-                    });
+                return context.<String, RuntimeException>saga(saga -> {
+                  saga.compensateWith(call(context, "undo b", 0)::call);
+                  throw new UnsupportedOperationException(
+                      context.race(
+                          List.<Callable<String>>of(
+                              () -> context.saga(_ -> bookAndWait(context)),
+                              call(context, "b", 3_000).withFinishOnCancel()::call,
+                              () -> {
+                                context.sleep(SECOND);
+                                return "expired";
+                              })));
+                });
               } catch (UnsupportedOperationException failed) {
                 return "failed";
               }
@@ -210,11 +209,10 @@ class CodePositionTest {
 
   private String bookAndWait(WorkflowContext context) {
     String booking =
-        context.saga(
-            saga -> {
-              saga.compensateWith(call(context, "undo a", 0)::call);
-              return call(context, "a", 0).call();
-            });
+        context.saga(saga -> {
+          saga.compensateWith(call(context, "undo a", 0)::call);
+          return call(context, "a", 0).call();
+        });
     return booking + context.receive("never", String.class);
   }
 
@@ -290,14 +288,11 @@ class CodePositionTest {
     BiFunction<String, Integer, Callable<String>> book =
         (hotel, ms) ->
             () ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(call(context, "undo " + hotel, 0)::call);
-                      return CodePosition.runAt(
-                          insideSaga,
-                          context,
-                          () -> options.apply(call(context, hotel, ms)).call());
-                    });
+                context.saga(saga -> {
+                  saga.compensateWith(call(context, "undo " + hotel, 0)::call);
+                  return CodePosition.runAt(
+                      insideSaga, context, () -> options.apply(call(context, hotel, ms)).call());
+                });
     return context.race(
         List.of(book.apply("a", 1_000), book.apply("b", layout.pick(List.of(1_500, 1_000, 750)))));
   }
@@ -316,17 +311,16 @@ class CodePositionTest {
                               .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(9))),
                           call(context, "charge", 9_000).withDelivery(Delivery.AT_MOST_ONCE),
                           call(context, "charge", 9_000)));
-              return context.saga(
-                  saga -> {
-                    saga.compensateWith(call(context, "refund", 0)::call);
-                    return context.race(
-                        List.<Callable<String>>of(
-                            charge::call,
-                            () -> {
-                              context.sleep(SECOND);
-                              return "expired";
-                            }));
-                  });
+              return context.saga(saga -> {
+                saga.compensateWith(call(context, "refund", 0)::call);
+                return context.race(
+                    List.<Callable<String>>of(
+                        charge::call,
+                        () -> {
+                          context.sleep(SECOND);
+                          return "expired";
+                        }));
+              });
             });
 
     assertThat(result).isEqualTo("expired");
@@ -475,19 +469,17 @@ class CodePositionTest {
             layout,
             context -> {
               try {
-                return context.saga(
-                    saga -> {
-                      for (String step : List.of("a", "b")) {
-                        saga.compensateWith(
-                            () ->
-                                CodePosition.runAt(
-                                    layout.other,
-                                    context,
-                                    () -> call(context, "undo " + step, 500).call()));
-                        call(context, step, 500).call();
-                      }
-                      return RacingCluster.call(context, ledger, "fail");
-                    });
+                return context.saga(saga -> {
+                  for (String step : List.of("a", "b")) {
+                    saga.compensateWith(() ->
+                        CodePosition.runAt(
+                            layout.other,
+                            context,
+                            () -> call(context, "undo " + step, 500).call()));
+                    call(context, step, 500).call();
+                  }
+                  return RacingCluster.call(context, ledger, "fail");
+                });
               } catch (SideEffectFailedException failed) {
                 return failed.failureMessage();
               }
@@ -586,10 +578,9 @@ class CodePositionTest {
 
   private void assertReported(String step) {
     assertThat(cluster().warnings("w"))
-        .anyMatch(
-            warning ->
-                warning.kind().equals(RunWarning.OUTCOME_UNKNOWN)
-                    && warning.message().startsWith("step " + step + " "));
+        .anyMatch(warning ->
+            warning.kind().equals(RunWarning.OUTCOME_UNKNOWN)
+                && warning.message().startsWith("step " + step + " "));
   }
 
   private RacingCluster cluster() {

@@ -118,11 +118,10 @@ class CompensationOrderTest {
   }
 
   private String refundable(WorkflowContext context, Callable<String> steps) throws Exception {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> call(context, ledger, "refund"));
-          return steps.call();
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> call(context, ledger, "refund"));
+      return steps.call();
+    });
   }
 
   private String order(
@@ -134,12 +133,11 @@ class CompensationOrderTest {
       case FOLLOWED_BY_STEP ->
           refundable(context, () -> charge.call() + call(context, ledger, "ship"));
       case REGISTERED_AFTERWARDS ->
-          context.saga(
-              saga -> {
-                String receipt = charge.call();
-                saga.compensateWith(() -> call(context, ledger, "refund"));
-                return receipt;
-              });
+          context.saga(saga -> {
+            String receipt = charge.call();
+            saga.compensateWith(() -> call(context, ledger, "refund"));
+            return receipt;
+          });
       case WITH_HANDLER -> {
         context.onSignal("note", String.class, _ -> {});
         yield refundable(context, charge);
@@ -172,18 +170,17 @@ class CompensationOrderTest {
   private void assertRefundFollowsOrIsReported(Rules rules, Scenario scenario) {
     var child = rules.type("child", (context, _) -> charge(context, scenario));
     var type =
-        rules.type(
-            (context, _) -> {
-              Callable<String> order = () -> order(context, scenario, child);
-              Callable<String> timer =
-                  () -> {
-                    context.sleep(SECOND);
-                    return "late";
-                  };
-              return scenario.trigger() == Trigger.LOST_RACE
-                  ? context.race(List.of(order, timer))
-                  : order.call();
-            });
+        rules.type((context, _) -> {
+          Callable<String> order = () -> order(context, scenario, child);
+          Callable<String> timer =
+              () -> {
+                context.sleep(SECOND);
+                return "late";
+              };
+          return scenario.trigger() == Trigger.LOST_RACE
+              ? context.race(List.of(order, timer))
+              : order.call();
+        });
     RacingCluster run =
         start(scenario.trigger() == Trigger.RUN_TIMEOUT ? 1_000 : 60_000, type, child);
     if (scenario.trigger() == Trigger.CANCELLATION) {
@@ -226,12 +223,11 @@ class CompensationOrderTest {
   private static void assertOneWarning(RacingCluster run, String id, String kind, String text) {
     assertThat(run.warnings(id))
         .singleElement()
-        .satisfies(
-            warning -> {
-              assertThat(warning.kind()).isEqualTo(kind);
-              assertThat(warning.message()).contains(text);
-              assertThat(warning.count()).isEqualTo(1);
-            });
+        .satisfies(warning -> {
+          assertThat(warning.kind()).isEqualTo(kind);
+          assertThat(warning.message()).contains(text);
+          assertThat(warning.count()).isEqualTo(1);
+        });
   }
 
   @Test
@@ -246,20 +242,19 @@ class CompensationOrderTest {
   void aHandlerThatStartsAfterTheDeadlineDoesNotKeepTheRunOpen(String step) {
     var child = type("child", (_, _) -> "");
     var type =
-        type(
-            (context, _) -> {
-              context.onSignal(
-                  "mail",
-                  String.class,
-                  _ -> {
-                    switch (step) {
-                      case "child" -> context.startChild(child, "c", "");
-                      case "signal" -> context.signal("other", "mail", "");
-                      default -> context.poll("letter", String.class);
-                    }
-                  });
-              return charge(context).withFinishOnCancel().call();
-            });
+        type((context, _) -> {
+          context.onSignal(
+              "mail",
+              String.class,
+              _ -> {
+                switch (step) {
+                  case "child" -> context.startChild(child, "c", "");
+                  case "signal" -> context.signal("other", "mail", "");
+                  default -> context.poll("letter", String.class);
+                }
+              });
+          return charge(context).withFinishOnCancel().call();
+        });
     RacingCluster run = start(100, type, child);
     run.nodes.advance(200);
     run.signal("mail", "");
@@ -272,15 +267,14 @@ class CompensationOrderTest {
   @Test
   void aFinishingAttemptStillTimesOutAndIsNotRetried() {
     RacingCluster run =
-        start(
-            (context, _) ->
-                refundable(
-                    context,
-                    charge(context)
-                            .withFinishOnCancel()
-                            .withTimeout(SECOND)
-                            .withRetry(RetryPolicy.exponential(5, SECOND))
-                        ::call));
+        start((context, _) ->
+            refundable(
+                context,
+                charge(context)
+                        .withFinishOnCancel()
+                        .withTimeout(SECOND)
+                        .withRetry(RetryPolicy.exponential(5, SECOND))
+                    ::call));
     run.cancel();
 
     assertThat(run.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
@@ -316,14 +310,12 @@ class CompensationOrderTest {
   void aWarningSurvivesACompensationThatIgnoresItsTimeout() {
     ignoresInterrupts = true;
     RacingCluster run =
-        start(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(charge(context).withTimeout(SECOND)::call);
-                      saga.compensateWith(() -> call(context, ledger, "failRecall"));
-                      return call(context, ledger, "failShip");
-                    }));
+        start((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(charge(context).withTimeout(SECOND)::call);
+              saga.compensateWith(() -> call(context, ledger, "failRecall"));
+              return call(context, ledger, "failShip");
+            }));
     var _ = run.finish();
 
     String incomplete = RunWarning.COMPENSATION_INCOMPLETE;
@@ -337,12 +329,10 @@ class CompensationOrderTest {
   @ValueSource(longs = {0, 120_000})
   void aStepThatStillWaitsForItsPermitIsCancelledWithoutAWarning(long waitMs) {
     RacingCluster run =
-        start(
-            (context, _) -> {
-              String queue = context.receive("go", String.class);
-              return refundable(
-                  context, charge(context).withFinishOnCancel().withLimit(queue)::call);
-            });
+        start((context, _) -> {
+          String queue = context.receive("go", String.class);
+          return refundable(context, charge(context).withFinishOnCancel().withLimit(queue)::call);
+        });
     run.deployed.execute(new Request.PutQueue("bank", QueueLimits.NONE, false, "put"));
     run.deployed.execute(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
     run.signal("go", "bank");
@@ -359,11 +349,9 @@ class CompensationOrderTest {
   void aParentReportsTheUnsettledStepOfAFinishedChildUnlessTheChildHas(boolean terminated) {
     var child = type("child", (context, _) -> giveUpCharging(context));
     var parent =
-        type(
-            (context, _) ->
-                refundable(
-                    context,
-                    () -> call(context, ledger, context.startChild(child, "c", "").result())));
+        type((context, _) ->
+            refundable(
+                context, () -> call(context, ledger, context.startChild(child, "c", "").result())));
     RacingCluster run = start(60_000, parent, child);
     if (terminated) {
       run.deployed.execute(new Request.Cancel("c", "terminate", "stop", true));
@@ -404,18 +392,16 @@ class CompensationOrderTest {
   @ValueSource(booleans = {false, true})
   void aSagaThatSucceedsReportsTheStepThatLostARace(boolean finishes) {
     RacingCluster run =
-        start(
-            (context, _) -> {
-              Effect<String> charge =
-                  finishes ? charge(context).withFinishOnCancel() : charge(context);
-              Callable<String> timer =
-                  () -> {
-                    context.sleep(SECOND);
-                    return "expired";
-                  };
-              return refundable(
-                  context, () -> context.race(List.<Callable<String>>of(charge::call, timer)));
-            });
+        start((context, _) -> {
+          Effect<String> charge = finishes ? charge(context).withFinishOnCancel() : charge(context);
+          Callable<String> timer =
+              () -> {
+                context.sleep(SECOND);
+                return "expired";
+              };
+          return refundable(
+              context, () -> context.race(List.<Callable<String>>of(charge::call, timer)));
+        });
     run.assertResult("expired");
 
     assertThat(ledger).containsExactly("charge");
@@ -425,14 +411,13 @@ class CompensationOrderTest {
   @Test
   void shieldedCleanupThatOvertakesAStepIsReported() {
     RacingCluster run =
-        start(
-            (context, _) -> {
-              try {
-                return charge(context).call();
-              } finally {
-                var _ = context.shielded(() -> call(context, ledger, "refund"));
-              }
-            });
+        start((context, _) -> {
+          try {
+            return charge(context).call();
+          } finally {
+            var _ = context.shielded(() -> call(context, ledger, "refund"));
+          }
+        });
     run.cancel();
     var _ = run.finish();
 
@@ -443,14 +428,13 @@ class CompensationOrderTest {
   @Test
   void theInterruptedStepOfAHandlerIsReported() {
     RacingCluster run =
-        start(
-            (context, _) -> {
-              context.onSignal(
-                  "pay",
-                  String.class,
-                  _ -> context.all(List.<Callable<String>>of(charge(context)::call)));
-              return refundable(context, () -> context.receive("never", String.class));
-            });
+        start((context, _) -> {
+          context.onSignal(
+              "pay",
+              String.class,
+              _ -> context.all(List.<Callable<String>>of(charge(context)::call)));
+          return refundable(context, () -> context.receive("never", String.class));
+        });
     run.signal("pay", "");
     run.cancel();
     var _ = run.finish();
@@ -463,11 +447,10 @@ class CompensationOrderTest {
   @Test
   void aTimeoutOutsideASagaReportsTheCleanupAndTheHandlerThatItEnds() {
     var type =
-        type(
-            (context, _) -> {
-              context.onSignal("mail", String.class, _ -> context.sleep(Duration.ofDays(1)));
-              return context.shielded(() -> charge(context).call());
-            });
+        type((context, _) -> {
+          context.onSignal("mail", String.class, _ -> context.sleep(Duration.ofDays(1)));
+          return context.shielded(() -> charge(context).call());
+        });
     RacingCluster run = start(1_000, type);
     run.signal("mail", "");
 
@@ -482,24 +465,23 @@ class CompensationOrderTest {
     var grandchild = type("grandchild", (context, _) -> giveUpCharging(context));
     var child = type("child", (context, _) -> context.startChild(grandchild, "g", "").result());
     var type =
-        type(
-            (context, _) -> {
-              if (place.equals("shielded")) {
-                return giveUpCharging(context)
-                    + context.shielded(() -> call(context, ledger, "refund"));
-              }
-              context.onSignal("pay", String.class, _ -> giveUpCharging(context));
-              return refundable(
-                  context,
-                  () -> {
-                    if (place.equals("grandchild")) {
-                      var _ = context.startChild(child, "c", "").result();
-                    } else {
-                      context.sleep(SECOND);
-                    }
-                    return call(context, ledger, "fail");
-                  });
-            });
+        type((context, _) -> {
+          if (place.equals("shielded")) {
+            return giveUpCharging(context)
+                + context.shielded(() -> call(context, ledger, "refund"));
+          }
+          context.onSignal("pay", String.class, _ -> giveUpCharging(context));
+          return refundable(
+              context,
+              () -> {
+                if (place.equals("grandchild")) {
+                  var _ = context.startChild(child, "c", "").result();
+                } else {
+                  context.sleep(SECOND);
+                }
+                return call(context, ledger, "fail");
+              });
+        });
     RacingCluster run = start(60_000, type, child, grandchild);
     if (place.equals("handler")) {
       run.signal("pay", "");
@@ -522,9 +504,8 @@ class CompensationOrderTest {
   @Test
   void aRestartKeepsTheWarningOfTheStepsThatItCopies() {
     RacingCluster run =
-        start(
-            (context, _) ->
-                refundable(context, () -> giveUpCharging(context) + call(context, ledger, "fail")));
+        start((context, _) ->
+            refundable(context, () -> giveUpCharging(context) + call(context, ledger, "fail")));
     long source = run.finish().summary().run();
     run.deployed.execute(new Request.Restart("w", 3, 0, "restart"));
 
@@ -549,15 +530,14 @@ class CompensationOrderTest {
             "child",
             (context, _) -> refundable(context, () -> context.receive("never", String.class)));
     var parent =
-        type(
-            (context, _) -> {
-              var _ =
-                  cancels
-                      ? context.startChild(child, "c", "", ParentClosePolicy.REQUEST_CANCEL)
-                      : context.startChild(child, "c", "");
-              context.sleep(SECOND);
-              return "done";
-            });
+        type((context, _) -> {
+          var _ =
+              cancels
+                  ? context.startChild(child, "c", "", ParentClosePolicy.REQUEST_CANCEL)
+                  : context.startChild(child, "c", "");
+          context.sleep(SECOND);
+          return "done";
+        });
     RacingCluster run = start(60_000, parent, child);
     run.assertResult("done");
 
@@ -574,36 +554,34 @@ class CompensationOrderTest {
   @ValueSource(booleans = {false, true})
   void cleanupThatASiblingsFailureAbandonsIsReported(boolean shielded) {
     var type =
-        type(
-            (context, _) -> {
-              Effect<String> release =
-                  context
-                      .sideEffect(
-                          "release",
-                          String.class,
-                          effect -> {
-                            if (effect.attempt() == 1) {
-                              throw new IllegalStateException("down");
-                            }
-                            ledger.add("release");
-                            return "";
-                          })
-                      .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(5)));
-              Callable<String> cleanup =
-                  () ->
-                      shielded
-                          ? context.shielded(
-                              () -> {
-                                return release.call();
-                              })
-                          : release.call();
-              Callable<String> sibling =
-                  () -> {
-                    context.sleep(SECOND);
-                    return call(context, ledger, "fail");
-                  };
-              return context.all(List.of(cleanup, sibling)).toString();
-            });
+        type((context, _) -> {
+          Effect<String> release =
+              context
+                  .sideEffect(
+                      "release",
+                      String.class,
+                      effect -> {
+                        if (effect.attempt() == 1) {
+                          throw new IllegalStateException("down");
+                        }
+                        ledger.add("release");
+                        return "";
+                      })
+                  .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(5)));
+          Callable<String> cleanup =
+              () ->
+                  shielded
+                      ? context.shielded(() -> {
+                        return release.call();
+                      })
+                      : release.call();
+          Callable<String> sibling =
+              () -> {
+                context.sleep(SECOND);
+                return call(context, ledger, "fail");
+              };
+          return context.all(List.of(cleanup, sibling)).toString();
+        });
     RacingCluster run = start(60_000, type);
     var _ = run.finish();
 

@@ -46,13 +46,12 @@ class CompleteStepTest {
   }
 
   private String order(WorkflowContext context, String input) {
-    return context.saga(
-        saga -> {
-          String receipt = step(context, "charge");
-          saga.compensateWith(() -> step(context, "refund"));
-          var _ = step(context, "ship");
-          return receipt;
-        });
+    return context.saga(saga -> {
+      String receipt = step(context, "charge");
+      saga.compensateWith(() -> step(context, "refund"));
+      var _ = step(context, "ship");
+      return receipt;
+    });
   }
 
   private List<HistoryEntry> history() {
@@ -123,12 +122,11 @@ class CompleteStepTest {
   @EnumSource(names = {"THREADS", "EDITION_3"})
   void anAmbiguousNameIsRefusedAndAPositionSelectsOneCallAlsoInAStoredThreadsRun(Rules rules) {
     cluster.run(
-        rules.type(
-            (context, _) ->
-                String.join(
-                    "",
-                    context.all(
-                        List.of(() -> step(context, "charge"), () -> step(context, "charge"))))));
+        rules.type((context, _) ->
+            String.join(
+                "",
+                context.all(
+                    List.of(() -> step(context, "charge"), () -> step(context, "charge"))))));
     String at = latestAttempt();
     assertThatThrownBy(() -> cluster.client.completeStep("w", "charge", "x"))
         .hasMessageContainingAll("2 calls", "charge at " + at);
@@ -156,14 +154,13 @@ class CompleteStepTest {
           """)
   void aValueThatDoesNotFitChangesNothing(String json, String reason) {
     cluster.run(
-        type(
-            (context, _) ->
-                context
-                    .sideEffect("charge", Receipt.class, call -> new Receipt(cluster.book(call), 0))
-                    .withTimeout(MINUTE)
-                    .withRetry(HOURLY)
-                    .call()
-                    .toString()));
+        type((context, _) ->
+            context
+                .sideEffect("charge", Receipt.class, call -> new Receipt(cluster.book(call), 0))
+                .withTimeout(MINUTE)
+                .withRetry(HOURLY)
+                .call()
+                .toString()));
     List<HistoryEntry> before = history();
 
     assertThatThrownBy(() -> cluster.client.completeStepJson("w", "charge", "", json, "r"))
@@ -179,24 +176,21 @@ class CompleteStepTest {
   void aCompensationWithoutAResultTakesNone() {
     cluster.down.add("refund");
     cluster.run(
-        type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(
-                          () ->
-                              context
-                                  .sideEffect(
-                                      "refund",
-                                      Void.class,
-                                      call -> {
-                                        var _ = cluster.book(call);
-                                        return null;
-                                      })
-                                  .withTimeout(MINUTE)
-                                  .call());
-                      return step(context, "charge");
-                    })));
+        type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() ->
+                  context
+                      .sideEffect(
+                          "refund",
+                          Void.class,
+                          call -> {
+                            var _ = cluster.book(call);
+                            return null;
+                          })
+                      .withTimeout(MINUTE)
+                      .call());
+              return step(context, "charge");
+            })));
     cluster.client.failStep("w", "charge");
     cluster.racing.finish();
 
@@ -291,14 +285,13 @@ class CompleteStepTest {
   void aStepInAPausedQueueNeedsNoPermit() {
     cluster.racing =
         new RacingCluster(
-            type(
-                (context, _) ->
-                    context
-                        .sideEffect("charge", String.class, cluster::book)
-                        .withLimit(QueueEntry.in("bank"))
-                        .withTimeout(MINUTE)
-                        .withRetry(HOURLY)
-                        .call()));
+            type((context, _) ->
+                context
+                    .sideEffect("charge", String.class, cluster::book)
+                    .withLimit(QueueEntry.in("bank"))
+                    .withTimeout(MINUTE)
+                    .withRetry(HOURLY)
+                    .call()));
     cluster.client.queues().put("bank", QueueLimits.atMost(1));
     cluster.racing.start().finish();
     cluster.client.queues().pause("bank");
@@ -312,20 +305,19 @@ class CompleteStepTest {
   @EnumSource
   void aRefusedConnectionRaisesNoWarning(Delivery delivery) {
     cluster.run(
-        type(
-            (context, _) ->
-                context
-                    .sideEffect(
-                        "charge",
-                        String.class,
-                        _ -> {
-                          throw new ConnectException("refused");
-                        })
-                    .withDelivery(delivery)
-                    .withTimeout(MINUTE)
-                    .withRetry(HOURLY)
-                    .notExecutedOn(List.of(ConnectException.class))
-                    .call()));
+        type((context, _) ->
+            context
+                .sideEffect(
+                    "charge",
+                    String.class,
+                    _ -> {
+                      throw new ConnectException("refused");
+                    })
+                .withDelivery(delivery)
+                .withTimeout(MINUTE)
+                .withRetry(HOURLY)
+                .notExecutedOn(List.of(ConnectException.class))
+                .call()));
 
     assertThat(cluster.client.completeStep("w", "charge", "by hand")).isEmpty();
 

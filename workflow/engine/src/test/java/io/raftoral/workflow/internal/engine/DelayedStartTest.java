@@ -26,15 +26,14 @@ class DelayedStartTest extends Scenarios {
   private TestCluster reminderCluster() {
     TestCluster testCluster =
         three(
-            type(
-                (context, input) -> {
-                  Instant began = context.now();
-                  context
-                      .sideEffect("remind", Integer.class, effect -> reminders.incrementAndGet())
-                      .call();
-                  String more = context.poll("more", String.class).orElse("");
-                  return input.equals("again") ? context.continueAsNew("in") : began + more;
-                }));
+            type((context, input) -> {
+              Instant began = context.now();
+              context
+                  .sideEffect("remind", Integer.class, effect -> reminders.incrementAndGet())
+                  .call();
+              String more = context.poll("more", String.class).orElse("");
+              return input.equals("again") ? context.continueAsNew("in") : began + more;
+            }));
     return testCluster;
   }
 

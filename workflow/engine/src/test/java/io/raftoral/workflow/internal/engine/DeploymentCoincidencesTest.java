@@ -41,11 +41,10 @@ class DeploymentCoincidencesTest {
   private final List<String> ledger = new ArrayList<>();
 
   private WorkflowType<String, String> withHandler(Consumer<WorkflowContext> handler) {
-    return type(
-        (context, _) -> {
-          context.onSignal("claim", String.class, _ -> handler.accept(context));
-          return context.receive("end", String.class);
-        });
+    return type((context, _) -> {
+      context.onSignal("claim", String.class, _ -> handler.accept(context));
+      return context.receive("end", String.class);
+    });
   }
 
   @Test
@@ -390,15 +389,14 @@ class DeploymentCoincidencesTest {
 
     public String run(String input) {
       return Workflow.all(
-              List.<Callable<String>>of(
-                  () -> {
-                    int mails = 0;
-                    while (!stopped) {
-                      mails++;
-                      Workflow.sleep(Duration.ofSeconds(1));
-                    }
-                    return "mails " + mails;
-                  }))
+              List.<Callable<String>>of(() -> {
+                int mails = 0;
+                while (!stopped) {
+                  mails++;
+                  Workflow.sleep(Duration.ofSeconds(1));
+                }
+                return "mails " + mails;
+              }))
           .getFirst();
     }
 
@@ -431,11 +429,10 @@ class DeploymentCoincidencesTest {
             type(
                 (context, _) -> call(context, ledger, "a") + context.receive("end", String.class)));
     cluster.deployed.deploy(
-        type(
-            (context, _) -> {
-              context.await(context::handlersFinished);
-              return call(context, ledger, "a") + context.receive("end", String.class);
-            }));
+        type((context, _) -> {
+          context.await(context::handlersFinished);
+          return call(context, ledger, "a") + context.receive("end", String.class);
+        }));
     cluster.signal("end", "b");
     cluster.assertResult("ab");
   }

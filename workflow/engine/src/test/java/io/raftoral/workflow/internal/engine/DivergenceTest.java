@@ -47,74 +47,67 @@ class DivergenceTest {
     return Stream.of(
         Arguments.of(
             "another value",
-            type(
-                (context, input) -> {
-                  ReplicatedVar<String> step = context.replicated("step", String.class, "");
-                  step.set("one");
-                  step.set("three");
-                  return input;
-                }),
+            type((context, input) -> {
+              ReplicatedVar<String> step = context.replicated("step", String.class, "");
+              step.set("one");
+              step.set("three");
+              return input;
+            }),
             2,
             "assign step = \"two\"",
             "assign step = \"three\""),
         Arguments.of(
             "another name",
-            type(
-                (context, input) -> {
-                  context.replicated("stage", String.class, "").set("one");
-                  return input;
-                }),
+            type((context, input) -> {
+              context.replicated("stage", String.class, "").set("one");
+              return input;
+            }),
             1,
             "assign step = \"one\"",
             "assign stage = \"one\""),
         Arguments.of(
             "another kind",
-            type(
-                (context, input) -> {
-                  context.now();
-                  return input;
-                }),
+            type((context, input) -> {
+              context.now();
+              return input;
+            }),
             1,
             "assign step = \"one\"",
             "now"),
         Arguments.of(
             "an early end",
-            type(
-                (context, input) -> {
-                  context.replicated("step", String.class, "").set("one");
-                  return input;
-                }),
+            type((context, input) -> {
+              context.replicated("step", String.class, "").set("one");
+              return input;
+            }),
             2,
             "assign step = \"two\"",
             "end \"in\""),
         Arguments.of(
             "a late end",
-            type(
-                (context, input) -> {
-                  originalCode(context, input);
-                  context.replicated("step", String.class, "").set("three");
-                  return input;
-                }),
+            type((context, input) -> {
+              originalCode(context, input);
+              context.replicated("step", String.class, "").set("three");
+              return input;
+            }),
             3,
             "end \"in\"",
             "assign step = \"three\""),
         Arguments.of(
             "another result",
-            type(
-                (context, input) -> {
-                  originalCode(context, input);
-                  return "other";
-                }),
+            type((context, input) -> {
+              originalCode(context, input);
+              return "other";
+            }),
             3,
             "end \"in\"",
             "end \"other\""),
         Arguments.of(
             "an exception",
-            type(
-                (context, input) -> {
-                  originalCode(context, input);
-                  throw new IllegalStateException("only here");
-                }),
+            type((context, input) -> {
+              originalCode(context, input);
+              throw new IllegalStateException("only here");
+            }),
             3,
             "end \"in\"",
             "end with java.lang.IllegalStateException"));
@@ -244,11 +237,10 @@ class DivergenceTest {
         TestCluster.unopened(
             3,
             UnaryOperator.identity(),
-            type(
-                (context, input) -> {
-                  context.replicated("a", String.class, "").set(input);
-                  return context.receive("go", String.class);
-                }));
+            type((context, input) -> {
+              context.replicated("a", String.class, "").set(input);
+              return context.receive("go", String.class);
+            }));
     cluster.node(2).registered = List.of(type(diverging));
     cluster.open();
     cluster.elect(1);
@@ -303,10 +295,11 @@ class DivergenceTest {
   void aColdStandbyTypeHasThreadsOnlyOnItsOwner() {
     AtomicInteger executions = new AtomicInteger();
     WorkflowType<String, String> cold =
-        type((context, input) -> {
-              executions.incrementAndGet();
-              return sleeper(context, input);
-            })
+        type(
+                (context, input) -> {
+                  executions.incrementAndGet();
+                  return sleeper(context, input);
+                })
             .withStandby(Standby.COLD);
     TestCluster cluster = TestCluster.of(3, cold);
     cluster.elect(1);

@@ -66,11 +66,10 @@ class EffectLimitsTest extends Scenarios {
     maxConcurrentCalls = 0;
     interruptible = false;
     WorkflowType<String, String> type =
-        type(
-            (context, input) ->
-                options
-                    .apply(context.sideEffect("charge", String.class, this::charge).withLimit(BANK))
-                    .call());
+        type((context, input) ->
+            options
+                .apply(context.sideEffect("charge", String.class, this::charge).withLimit(BANK))
+                .call());
     TestCluster testCluster = announced(everyNodeOwns, type);
     setConcurrencyLimit(testCluster, limit);
     return testCluster;
@@ -348,13 +347,12 @@ class EffectLimitsTest extends Scenarios {
     TestCluster testCluster =
         announced(
             false,
-            type(
-                (context, input) ->
-                    context
-                        .sideEffect(
-                            "charge", String.class, input.equals("quick") ? _ -> "" : this::charge)
-                        .withLimit(input)
-                        .call()));
+            type((context, input) ->
+                context
+                    .sideEffect(
+                        "charge", String.class, input.equals("quick") ? _ -> "" : this::charge)
+                    .withLimit(input)
+                    .call()));
     var _ =
         testCluster
             .engine(1)
@@ -455,18 +453,17 @@ class EffectLimitsTest extends Scenarios {
     TestCluster testCluster =
         announced(
             true,
-            type(
-                (context, _) -> {
-                  context
-                      .sideEffect("before", String.class, EffectContext::node)
-                      .withLimit("patient")
-                      .call();
-                  context.receive("go", String.class);
-                  return context
-                      .sideEffect("charge", String.class, this::charge)
-                      .withLimit(BANK)
-                      .call();
-                }));
+            type((context, _) -> {
+              context
+                  .sideEffect("before", String.class, EffectContext::node)
+                  .withLimit("patient")
+                  .call();
+              context.receive("go", String.class);
+              return context
+                  .sideEffect("charge", String.class, this::charge)
+                  .withLimit(BANK)
+                  .call();
+            }));
     var _ =
         testCluster
             .engine(1)
@@ -507,13 +504,12 @@ class EffectLimitsTest extends Scenarios {
   private static String ownedBy(TestCluster testCluster, int node) {
     return IntStream.rangeClosed(1, 9)
         .mapToObj(run -> "w" + run)
-        .filter(
-            id ->
-                Objects.requireNonNull(testCluster.engine(1).views().history(id, ""))
-                    .entries()
-                    .getFirst()
-                    .value()
-                    .contains("n" + node))
+        .filter(id ->
+            Objects.requireNonNull(testCluster.engine(1).views().history(id, ""))
+                .entries()
+                .getFirst()
+                .value()
+                .contains("n" + node))
         .findFirst()
         .orElseThrow();
   }
@@ -612,16 +608,15 @@ class EffectLimitsTest extends Scenarios {
   /** Runs two keyed effects, with {@code inBetween} between them. */
   private TestCluster twoInARow(Runnable inBetween) {
     WorkflowType<String, String> type =
-        type(
-            (context, input) -> {
-              Effect<String> effect =
-                  context
-                      .sideEffect("charge", String.class, _ -> "")
-                      .withLimit(QueueEntry.in(BANK).withKey("k"));
-              effect.call();
-              inBetween.run();
-              return effect.call();
-            });
+        type((context, input) -> {
+          Effect<String> effect =
+              context
+                  .sideEffect("charge", String.class, _ -> "")
+                  .withLimit(QueueEntry.in(BANK).withKey("k"));
+          effect.call();
+          inBetween.run();
+          return effect.call();
+        });
     TestCluster testCluster = announced(false, type);
     putLimits(testCluster, QueueLimits.NONE.withRunningPerKey(1));
     return testCluster;
@@ -665,12 +660,11 @@ class EffectLimitsTest extends Scenarios {
   void aPermitIsReleasedEvenIfTheRequestCarryingTheReleaseIsRejected() {
     AtomicBoolean first = new AtomicBoolean(true);
     TestCluster testCluster =
-        twoInARow(
-            () -> {
-              if (first.getAndSet(false)) {
-                cluster.get().node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-              }
-            });
+        twoInARow(() -> {
+          if (first.getAndSet(false)) {
+            cluster.get().node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+          }
+        });
     testCluster.submit("w", "w1", "\"in\"");
     testCluster.settle();
     testCluster.advance(200);
@@ -962,17 +956,16 @@ class EffectLimitsTest extends Scenarios {
     TestCluster testCluster =
         announced(
             false,
-            type(
-                (context, _) -> {
-                  try {
-                    return context
-                        .sideEffect("charge", String.class, this::charge)
-                        .withLimit(BANK)
-                        .call();
-                  } catch (WorkflowCancelledException cancelled) {
-                    return context.shielded(() -> context.receive("never", String.class));
-                  }
-                }));
+            type((context, _) -> {
+              try {
+                return context
+                    .sideEffect("charge", String.class, this::charge)
+                    .withLimit(BANK)
+                    .call();
+              } catch (WorkflowCancelledException cancelled) {
+                return context.shielded(() -> context.receive("never", String.class));
+              }
+            }));
     setConcurrencyLimit(testCluster, 1);
     changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
     start(testCluster, 2);
@@ -1025,20 +1018,13 @@ class EffectLimitsTest extends Scenarios {
     TestCluster testCluster =
         announced(
             false,
-            type(
-                (context, _) -> {
-                  Callable<String> charge =
-                      () ->
-                          context
-                              .sideEffect("charge", String.class, _ -> "")
-                              .withLimit(BANK)
-                              .call();
-                  return context
-                      .all(
-                          Collections.nCopies(
-                              context.workflowId().equals("w1") ? 100 : 101, charge))
-                      .getFirst();
-                }));
+            type((context, _) -> {
+              Callable<String> charge =
+                  () -> context.sideEffect("charge", String.class, _ -> "").withLimit(BANK).call();
+              return context
+                  .all(Collections.nCopies(context.workflowId().equals("w1") ? 100 : 101, charge))
+                  .getFirst();
+            }));
     setConcurrencyLimit(testCluster, 1);
     changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
     start(testCluster, 2);
@@ -1121,16 +1107,15 @@ class EffectLimitsTest extends Scenarios {
     TestCluster testCluster =
         announced(
             false,
-            type(
-                (context, _) -> {
-                  Callable<String> charge =
-                      () ->
-                          context
-                              .sideEffect("charge", String.class, this::charge)
-                              .withLimit(BANK)
-                              .call();
-                  return context.all(List.of(charge, charge, charge)).getFirst();
-                }));
+            type((context, _) -> {
+              Callable<String> charge =
+                  () ->
+                      context
+                          .sideEffect("charge", String.class, this::charge)
+                          .withLimit(BANK)
+                          .call();
+              return context.all(List.of(charge, charge, charge)).getFirst();
+            }));
     setConcurrencyLimit(testCluster, 1);
     changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
     start(testCluster, 2);
@@ -1172,14 +1157,13 @@ class EffectLimitsTest extends Scenarios {
             .getFirst();
     assertThat(paused.waits())
         .singleElement()
-        .satisfies(
-            wait -> {
-              assertThat(wait.workflowId()).isEqualTo("w1");
-              assertThat(wait.effect()).isEqualTo("charge");
-              assertThat(wait.since())
-                  .as("the wait counts from the permit request, not from the run's start")
-                  .isAfterOrEqualTo(Instant.ofEpochMilli(putMs));
-            });
+        .satisfies(wait -> {
+          assertThat(wait.workflowId()).isEqualTo("w1");
+          assertThat(wait.effect()).isEqualTo("charge");
+          assertThat(wait.since())
+              .as("the wait counts from the permit request, not from the run's start")
+              .isAfterOrEqualTo(Instant.ofEpochMilli(putMs));
+        });
     assertThat(paused.oldest()).isEqualTo(paused.waits().getFirst().since());
     var _ =
         testCluster

@@ -147,14 +147,13 @@ class EffectOutcomeTest {
               3,
               effect ->
                   atMostOnce(effect)
-                      .withVerify(
-                          call -> {
-                            executions.add("verified");
-                            if (executions.size() <= 1 + failures) {
-                              throw new IllegalStateException("not reachable");
-                            }
-                            return Verified.happened("late");
-                          }));
+                      .withVerify(call -> {
+                        executions.add("verified");
+                        if (executions.size() <= 1 + failures) {
+                          throw new IllegalStateException("not reachable");
+                        }
+                        return Verified.happened("late");
+                      }));
       failOver(cluster);
       assertThat(result(cluster)).isEqualTo(failures == 2 ? "\"late\"" : "\"unknown\"");
       assertThat(executions).hasSize(failures == 2 ? 4 : 6);

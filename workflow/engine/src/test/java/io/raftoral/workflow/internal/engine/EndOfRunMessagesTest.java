@@ -71,13 +71,12 @@ class EndOfRunMessagesTest {
           if (!input.isEmpty()) {
             return input;
           }
-          return context.saga(
-              saga -> {
-                context.receive("go", String.class);
-                String receipt = timedCall(context, "charge");
-                saga.compensateWith(() -> timedCall(context, "refund"));
-                return receipt;
-              });
+          return context.saga(saga -> {
+            context.receive("go", String.class);
+            String receipt = timedCall(context, "charge");
+            saga.compensateWith(() -> timedCall(context, "refund"));
+            return receipt;
+          });
         };
     RacingCluster cluster = RacingCluster.running(type(code));
     cluster.proposeSignal("go", "");
@@ -119,15 +118,14 @@ class EndOfRunMessagesTest {
   void aSignalThatOvertakesTheLastEffectDoesNotRepeatIt() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  Queue<String> work = work(context);
-                  context.await(() -> !work.isEmpty());
-                  while (!work.isEmpty()) {
-                    call(context, ledger, work.remove());
-                  }
-                  return "done";
-                }));
+            type((context, _) -> {
+              Queue<String> work = work(context);
+              context.await(() -> !work.isEmpty());
+              while (!work.isEmpty()) {
+                call(context, ledger, work.remove());
+              }
+              return "done";
+            }));
     cluster.proposeSignal("add", "a");
     cluster.commitOnce();
     cluster.runAhead(0);
@@ -155,11 +153,10 @@ class EndOfRunMessagesTest {
   void anEmptyPollIsRepeated() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  context.sleep(SECOND);
-                  return context.poll("add", String.class).orElse("none");
-                }));
+            type((context, _) -> {
+              context.sleep(SECOND);
+              return context.poll("add", String.class).orElse("none");
+            }));
     cluster.proposeSignal("add", "a");
     cluster.runAhead(1_000);
     cluster.assertResult("a");
@@ -169,12 +166,11 @@ class EndOfRunMessagesTest {
   void aFailingRunRepeatsItsPollWhileAHandlersMessageIsPending() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  context.sleep(SECOND);
-                  var _ = work(context);
-                  return context.poll("other", String.class).orElseThrow();
-                }));
+            type((context, _) -> {
+              context.sleep(SECOND);
+              var _ = work(context);
+              return context.poll("other", String.class).orElseThrow();
+            }));
     cluster.signal("add", "a");
     cluster.proposeSignal("other", "b");
     cluster.runAhead(1_000);
@@ -185,12 +181,11 @@ class EndOfRunMessagesTest {
   void aSignalBehindTheAwaitedOneIsHandled() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  Queue<String> work = work(context);
-                  context.await(() -> work.poll() != null);
-                  return "left " + work;
-                }));
+            type((context, _) -> {
+              Queue<String> work = work(context);
+              context.await(() -> work.poll() != null);
+              return "left " + work;
+            }));
     cluster.proposeSignal("add", "a");
     cluster.proposeSignal("add", "b");
     cluster.assertResult("left [b]");
@@ -201,12 +196,11 @@ class EndOfRunMessagesTest {
   void aSteadyStreamDoesNotKeepTheRunOpen() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  var _ = work(context);
-                  context.sleep(SECOND);
-                  return "done";
-                }));
+            type((context, _) -> {
+              var _ = work(context);
+              context.sleep(SECOND);
+              return "done";
+            }));
     cluster.runAhead(950);
     for (int round = 0; round < 30; round++) {
       cluster.proposeSignal("add", "a");
@@ -231,15 +225,14 @@ class EndOfRunMessagesTest {
   void handlersAreNotFinishedWhileSignalsAreQueuedAlsoInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  List<String> deposits = new ArrayList<>();
-                  context.onSignal(
-                      "add", String.class, each -> deposits.add(call(context, ledger, each)));
-                  context.await(() -> !deposits.isEmpty());
-                  context.await(context::handlersFinished);
-                  return call(context, ledger, "close " + deposits);
-                }));
+            rules.type((context, _) -> {
+              List<String> deposits = new ArrayList<>();
+              context.onSignal(
+                  "add", String.class, each -> deposits.add(call(context, ledger, each)));
+              context.await(() -> !deposits.isEmpty());
+              context.await(context::handlersFinished);
+              return call(context, ledger, "close " + deposits);
+            }));
     List.of("a", "b", "c").forEach(each -> cluster.proposeSignal("add", each));
     cluster.assertResult("close [a, b, c]");
   }
@@ -249,18 +242,17 @@ class EndOfRunMessagesTest {
   void aRunWaitsForASleepingHandlerUnlessItIsAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  context.onSignal(
-                      "add",
-                      String.class,
-                      each -> {
-                        context.sleep(SECOND.multipliedBy(2));
-                        call(context, ledger, each);
-                      });
-                  context.sleep(SECOND);
-                  return "done";
-                }));
+            rules.type((context, _) -> {
+              context.onSignal(
+                  "add",
+                  String.class,
+                  each -> {
+                    context.sleep(SECOND.multipliedBy(2));
+                    call(context, ledger, each);
+                  });
+              context.sleep(SECOND);
+              return "done";
+            }));
     cluster.signal("add", "a");
     cluster.assertResult("done");
     assertThat(ledger).hasSize(rules.includeEdition2() ? 1 : 0);
@@ -271,18 +263,17 @@ class EndOfRunMessagesTest {
   void aHandlerThatAwaitsTheMainCodeDoesNotKeepTheRunOpen() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  context.onSignal(
-                      "add",
-                      String.class,
-                      _ -> {
-                        context.sleep(SECOND.multipliedBy(2));
-                        context.await(() -> false);
-                      });
-                  context.sleep(SECOND);
-                  return "done";
-                }));
+            type((context, _) -> {
+              context.onSignal(
+                  "add",
+                  String.class,
+                  _ -> {
+                    context.sleep(SECOND.multipliedBy(2));
+                    context.await(() -> false);
+                  });
+              context.sleep(SECOND);
+              return "done";
+            }));
     cluster.signal("add", "a");
     cluster.assertResult("done");
     assertThat(cluster.warningKinds()).containsExactly(RunWarning.UNHANDLED_MESSAGE);
@@ -292,22 +283,21 @@ class EndOfRunMessagesTest {
   void aSignalDoesNotBypassTheValidatorOfAnUpdate() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  List<String> accepted = new ArrayList<>();
-                  context.<String, Boolean>onUpdate(
-                      "add",
-                      String.class,
-                      Boolean.class,
-                      each -> {
-                        if (each.equals("bad")) {
-                          throw new IllegalArgumentException();
-                        }
-                      },
-                      accepted::add);
-                  context.sleep(SECOND);
-                  return accepted.toString();
-                }));
+            type((context, _) -> {
+              List<String> accepted = new ArrayList<>();
+              context.<String, Boolean>onUpdate(
+                  "add",
+                  String.class,
+                  Boolean.class,
+                  each -> {
+                    if (each.equals("bad")) {
+                      throw new IllegalArgumentException();
+                    }
+                  },
+                  accepted::add);
+              context.sleep(SECOND);
+              return accepted.toString();
+            }));
     cluster.signal("add", "bad");
     cluster.signal("add", "good");
     cluster.assertResult("[good]");
@@ -319,16 +309,15 @@ class EndOfRunMessagesTest {
   void aSenderLearnsThatItsTargetHasJustEndedOrIsWarnedInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  context.sleep(SECOND);
-                  try {
-                    context.signal("target", "add", "a");
-                    return "sent";
-                  } catch (RefusedException refused) {
-                    return refused.code().name();
-                  }
-                }),
+            rules.type((context, _) -> {
+              context.sleep(SECOND);
+              try {
+                context.signal("target", "add", "a");
+                return "sent";
+              } catch (RefusedException refused) {
+                return refused.code().name();
+              }
+            }),
             rules.type("target", (context, _) -> context.receive("add", String.class)));
     cluster.nodes.submit("target", "target", "\"\"");
     cluster.runAhead(1_000);
@@ -344,18 +333,17 @@ class EndOfRunMessagesTest {
   void aLoopInABranchProcessesTheSignalToo() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  Queue<String> work = work(context);
-                  Callable<String> loop =
-                      () -> {
-                        while (context.await(() -> !work.isEmpty(), SECOND)) {
-                          call(context, ledger, work.remove());
-                        }
-                        return "done";
-                      };
-                  return context.all(List.of(loop)).getFirst();
-                }));
+            type((context, _) -> {
+              Queue<String> work = work(context);
+              Callable<String> loop =
+                  () -> {
+                    while (context.await(() -> !work.isEmpty(), SECOND)) {
+                      call(context, ledger, work.remove());
+                    }
+                    return "done";
+                  };
+              return context.all(List.of(loop)).getFirst();
+            }));
     cluster.proposeSignal("add", "a");
     cluster.runAhead(1_000);
     cluster.assertResult("done");
@@ -366,12 +354,11 @@ class EndOfRunMessagesTest {
   void checksOfTheInboxDoNotCountAsJournalLength() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  Queue<String> work = work(context);
-                  context.await(() -> context.handlersFinished() && work.size() == 3);
-                  return "length " + context.journalLength();
-                }));
+            type((context, _) -> {
+              Queue<String> work = work(context);
+              context.await(() -> context.handlersFinished() && work.size() == 3);
+              return "length " + context.journalLength();
+            }));
     List.of("a", "b", "c").forEach(each -> cluster.signal("add", each));
     cluster.assertResult("length 3");
   }
@@ -380,11 +367,10 @@ class EndOfRunMessagesTest {
   void aRunThatOnlyPollsStillRunsItsHandlers() {
     RacingCluster cluster =
         new RacingCluster(
-            type(
-                (context, _) -> {
-                  context.onSignal("add", String.class, each -> call(context, ledger, each));
-                  return context.poll("other", String.class).orElse("none");
-                }));
+            type((context, _) -> {
+              context.onSignal("add", String.class, each -> call(context, ledger, each));
+              return context.poll("other", String.class).orElse("none");
+            }));
     cluster.nodes.submit("w", "w", "\"\"");
     cluster.signal("add", "a");
     cluster.assertResult("none");
@@ -395,17 +381,16 @@ class EndOfRunMessagesTest {
   void anOuterLoopCatchesASignalDuringAClosingEffect() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  Queue<String> work = work(context);
-                  do {
-                    while (context.await(() -> !work.isEmpty(), SECOND)) {
-                      call(context, ledger, work.remove());
-                    }
-                    call(context, ledger, "flush");
-                  } while (!work.isEmpty());
-                  return "done";
-                }));
+            type((context, _) -> {
+              Queue<String> work = work(context);
+              do {
+                while (context.await(() -> !work.isEmpty(), SECOND)) {
+                  call(context, ledger, work.remove());
+                }
+                call(context, ledger, "flush");
+              } while (!work.isEmpty());
+              return "done";
+            }));
     cluster.runAhead(1_000);
     cluster.commitOnce();
     cluster.proposeSignal("add", "a");

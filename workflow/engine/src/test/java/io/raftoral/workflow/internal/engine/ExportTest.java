@@ -129,16 +129,15 @@ class ExportTest {
         Map.of(
             "db",
             runs ->
-                runs.forEach(
-                    run ->
-                        exported.add(
-                            run.status()
-                                + " "
-                                + run.inputJson()
-                                + " "
-                                + run.resultJson()
-                                + " "
-                                + run.failureMessage()))));
+                runs.forEach(run ->
+                    exported.add(
+                        run.status()
+                            + " "
+                            + run.inputJson()
+                            + " "
+                            + run.resultJson()
+                            + " "
+                            + run.failureMessage()))));
     cluster.submit("order", "terminated", "-2");
     assertThat(send(new Request.Start("order", 0, "late", "-2".getBytes(UTF_8), 100)))
         .isCompleted();

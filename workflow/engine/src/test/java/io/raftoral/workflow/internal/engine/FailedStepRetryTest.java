@@ -89,14 +89,12 @@ class FailedStepRetryTest {
   @Test
   void aRestartWarnsAboutACancelledStepThatAnEarlierOwnerMayHaveBegun() {
     var type =
-        type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, "release"));
-                      return call(context, "reserve")
-                          + cluster.step(context, "charge").withLimit("absent").call();
-                    }));
+        type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> call(context, "release"));
+              return call(context, "reserve")
+                  + cluster.step(context, "charge").withLimit("absent").call();
+            }));
     cluster.run(type);
     cluster.racing.deployed.deploy(type);
     cluster.racing.cancel();
@@ -109,18 +107,15 @@ class FailedStepRetryTest {
   @Test
   void aRestartWarnsAboutACompensationWhoseCodeFailedBetweenItsSteps() {
     cluster.run(
-        type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(
-                          () -> {
-                            call(context, "findReservation");
-                            throw new IllegalStateException("a bug before the release");
-                          });
-                      call(context, "reserve");
-                      return context.receive("never", String.class);
-                    })));
+        type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> {
+                call(context, "findReservation");
+                throw new IllegalStateException("a bug before the release");
+              });
+              call(context, "reserve");
+              return context.receive("never", String.class);
+            })));
     cluster.racing.cancel();
     cluster.racing.finish();
 
@@ -131,14 +126,13 @@ class FailedStepRetryTest {
   void otherIterationsAndContinuationsHaveTheirOwnKeys() {
     cluster.down.clear();
     cluster.run(
-        type(
-            (context, input) -> {
-              for (int month = 0; month < 3; month++) {
-                call(context, "charge");
-                context.sleep(Duration.ofSeconds(month == 0 && input.isEmpty() ? 15 : 1));
-              }
-              return input.isEmpty() ? context.continueAsNew("next") : "";
-            }));
+        type((context, input) -> {
+          for (int month = 0; month < 3; month++) {
+            call(context, "charge");
+            context.sleep(Duration.ofSeconds(month == 0 && input.isEmpty() ? 15 : 1));
+          }
+          return input.isEmpty() ? context.continueAsNew("next") : "";
+        }));
     cluster.down.add("charge");
     cluster.racing.finish();
     assertRetryBooks("charge", "charge", "charge", "charge", "charge", "charge");
@@ -147,13 +141,11 @@ class FailedStepRetryTest {
   @Test
   void aRefundedStepIsNotRetried() {
     cluster.run(
-        type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, "refund"));
-                      return call(context, "charge");
-                    })));
+        type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> call(context, "refund"));
+              return call(context, "charge");
+            })));
     assertRefused("charge", "may have undone it");
     assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).doesNotContain("retryStep");
     cluster.client.restart("w", 0);
@@ -165,14 +157,13 @@ class FailedStepRetryTest {
     for (String down : List.of("charge", "refund")) {
       cluster.down.add(down);
       cluster.run(
-          type(
-              (context, _) -> {
-                try {
-                  return call(context, "charge");
-                } finally {
-                  call(context, "refund");
-                }
-              }));
+          type((context, _) -> {
+            try {
+              return call(context, "charge");
+            } finally {
+              call(context, "refund");
+            }
+          }));
       assertRefused("charge", "effect refund");
     }
   }
@@ -181,13 +172,11 @@ class FailedStepRetryTest {
   void theFailedRefundOfACancelledRunIsRetried() {
     cluster.down.add("refund");
     cluster.run(
-        type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, "refund"));
-                      return cluster.step(context, "charge").thenWait().call();
-                    })));
+        type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> call(context, "refund"));
+              return cluster.step(context, "charge").thenWait().call();
+            })));
     cluster.racing.cancel();
     cluster.racing.finish();
     cluster.down.clear();
@@ -219,19 +208,18 @@ class FailedStepRetryTest {
   @EnumSource(names = {"THREADS", "EDITION_3"})
   void allFailingBranchesKeepTheirKeysAlsoInAStoredThreadsRun(Rules rules) {
     cluster.run(
-        rules.type(
-            (context, _) ->
-                context
-                    .all(
-                        List.of(9, 2, 8),
-                        attempts ->
-                            cluster
-                                .step(context, "charge")
-                                .withRetry(
-                                    RetryPolicy.exponential(
-                                        attempts, Duration.ofMillis(attempts * 100L)))
-                                .call())
-                    .toString()));
+        rules.type((context, _) ->
+            context
+                .all(
+                    List.of(9, 2, 8),
+                    attempts ->
+                        cluster
+                            .step(context, "charge")
+                            .withRetry(
+                                RetryPolicy.exponential(
+                                    attempts, Duration.ofMillis(attempts * 100L)))
+                            .call())
+                .toString()));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     assertRetryBooks("charge", "charge", "charge");
@@ -241,11 +229,10 @@ class FailedStepRetryTest {
   @EnumSource(names = {"THREADS", "EDITION_3"})
   void aSuccessfulSiblingIsNeverRepeatedAlsoInAStoredThreadsRun(Rules rules) {
     cluster.run(
-        rules.type(
-            (context, _) ->
-                context
-                    .all(List.of("reserve", "charge", "mail"), name -> call(context, name))
-                    .toString()));
+        rules.type((context, _) ->
+            context
+                .all(List.of("reserve", "charge", "mail"), name -> call(context, name))
+                .toString()));
     if (rules == Rules.THREADS) {
       assertRefused("charge", "reserve (position 1) would run again");
     } else {
@@ -256,9 +243,8 @@ class FailedStepRetryTest {
   @Test
   void aTotalTimeoutStartsAgain() {
     cluster.run(
-        type(
-            (context, _) ->
-                cluster.step(context, "charge").withTotalTimeout(Duration.ofSeconds(5)).call()));
+        type((context, _) ->
+            cluster.step(context, "charge").withTotalTimeout(Duration.ofSeconds(5)).call()));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     assertThat(cluster.calls).hasSize(4);
@@ -268,9 +254,8 @@ class FailedStepRetryTest {
   @Test
   void anUncertainAtMostOnceStepNeverRunsAgain() {
     var type =
-        type(
-            (context, _) ->
-                cluster.step(context, "charge").withDelivery(Delivery.AT_MOST_ONCE).call());
+        type((context, _) ->
+            cluster.step(context, "charge").withDelivery(Delivery.AT_MOST_ONCE).call());
     cluster.run(type);
     assertRefused("charge", "at-most-once");
 
@@ -280,12 +265,11 @@ class FailedStepRetryTest {
   @Test
   void aRejectedStepNeedsARestartWhichDoesNotWarn() {
     cluster.run(
-        type(
-            (context, _) ->
-                cluster
-                    .step(context, "charge")
-                    .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
-                    .call()));
+        type((context, _) ->
+            cluster
+                .step(context, "charge")
+                .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
+                .call()));
     assertRefused("charge", "every attempt was rejected");
     assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).isEmpty();
     cluster.client.restart("w", 0);
@@ -301,11 +285,10 @@ class FailedStepRetryTest {
   }
 
   private WorkflowType<?, ?> calling(String name, int cents) {
-    return type(
-        (context, _) ->
-            ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name))
-                .withArguments(_ -> ArgumentFingerprints.ofTask(cents))
-                .call());
+    return type((context, _) ->
+        ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name))
+            .withArguments(_ -> ArgumentFingerprints.ofTask(cents))
+            .call());
   }
 
   @Test
@@ -344,9 +327,8 @@ class FailedStepRetryTest {
   void aStepThatHasMovedIntoAForkGetsAWarning() {
     cluster.run(calling("charge", 1));
     cluster.racing.deployed.deploy(
-        type(
-            (context, _) ->
-                context.all(List.of("charge"), name -> call(context, name)).toString()));
+        type((context, _) ->
+            context.all(List.of("charge"), name -> call(context, name)).toString()));
     assertRetryBooks("charge", "charge");
     assertThat(cluster.warnings()).singleElement().asString().contains("in another branch");
   }

@@ -54,14 +54,13 @@ class FailingStepsTest {
 
   private List<String> groups() {
     return cluster.client.failingSteps().stream()
-        .map(
-            group ->
-                "%d %s %s, %d waiting"
-                    .formatted(
-                        group.count(),
-                        group.step(),
-                        group.failureType().replaceAll(".*\\.", ""),
-                        group.waiting()))
+        .map(group ->
+            "%d %s %s, %d waiting"
+                .formatted(
+                    group.count(),
+                    group.step(),
+                    group.failureType().replaceAll(".*\\.", ""),
+                    group.waiting()))
         .toList();
   }
 
@@ -110,16 +109,15 @@ class FailingStepsTest {
   void everyGroupOfARunFindsIt() {
     cluster.down.add("mail");
     cluster.run(
-        type(
-            (context, _) ->
-                context
-                    .all(
-                        List.of("mail", "charge", "charge"),
-                        name ->
-                            name.equals("mail")
-                                ? step(context, name).withRetry(HOURLY).call()
-                                : step(context, name).thenWait().call())
-                    .toString()));
+        type((context, _) ->
+            context
+                .all(
+                    List.of("mail", "charge", "charge"),
+                    name ->
+                        name.equals("mail")
+                            ? step(context, name).withRetry(HOURLY).call()
+                            : step(context, name).thenWait().call())
+                .toString()));
 
     assertThat(groups())
         .containsExactly(
@@ -136,24 +134,23 @@ class FailingStepsTest {
   @Test
   void aPollCountsAsItsCauseAndHasNoErrorAgeUntilItWaits() {
     cluster.run(
-        type(
-            (context, _) ->
-                context
-                    .sideEffect(
-                        "poll",
-                        String.class,
-                        call -> {
-                          throw call.attempt() == 2
-                              ? new IllegalStateException("500")
-                              : new RetryLaterException(
-                                  Duration.ofHours(1), new IOException("not ready"));
-                        })
-                    .withTimeout(TIMEOUT)
-                    .withRetry(
-                        RetryPolicy.exponential(4, HOURLY.maxBackoff())
-                            .withMaxBackoff(HOURLY.maxBackoff()))
-                    .thenWait()
-                    .call()));
+        type((context, _) ->
+            context
+                .sideEffect(
+                    "poll",
+                    String.class,
+                    call -> {
+                      throw call.attempt() == 2
+                          ? new IllegalStateException("500")
+                          : new RetryLaterException(
+                              Duration.ofHours(1), new IOException("not ready"));
+                    })
+                .withTimeout(TIMEOUT)
+                .withRetry(
+                    RetryPolicy.exponential(4, HOURLY.maxBackoff())
+                        .withMaxBackoff(HOURLY.maxBackoff()))
+                .thenWait()
+                .call()));
     FailingStepGroup first = cluster.client.failingSteps().getFirst();
     assertThat(groups()).containsExactly("1 poll IOException, 0 waiting");
     assertThat(first.sampleMessage()).isEqualTo("not ready");
@@ -216,23 +213,22 @@ class FailingStepsTest {
   @Test
   void theSearchFollowsAStepWhoseExceptionChangesAndThatThenWaits() {
     cluster.run(
-        type(
-            (context, _) ->
-                context
-                    .sideEffect(
-                        "x".repeat(128),
-                        String.class,
-                        call -> {
-                          throw call.attempt() == 1
-                              ? new IllegalStateException()
-                              : new IndexOutOfBoundsException();
-                        })
-                    .withTimeout(TIMEOUT)
-                    .withRetry(
-                        RetryPolicy.exponential(3, HOURLY.maxBackoff())
-                            .withMaxBackoff(HOURLY.maxBackoff()))
-                    .thenWait()
-                    .call()));
+        type((context, _) ->
+            context
+                .sideEffect(
+                    "x".repeat(128),
+                    String.class,
+                    call -> {
+                      throw call.attempt() == 1
+                          ? new IllegalStateException()
+                          : new IndexOutOfBoundsException();
+                    })
+                .withTimeout(TIMEOUT)
+                .withRetry(
+                    RetryPolicy.exponential(3, HOURLY.maxBackoff())
+                        .withMaxBackoff(HOURLY.maxBackoff()))
+                .thenWait()
+                .call()));
     RunFilter first = cluster.client.failingSteps().getFirst().filter();
     assertThat(ids(first)).containsExactly("w");
 
@@ -246,10 +242,9 @@ class FailingStepsTest {
 
   static Stream<Arguments> handlers() {
     return Stream.of("main", "fork", "compensation")
-        .flatMap(
-            place ->
-                Stream.of("returns", "commits", "throws", "steps", "sleeps")
-                    .map(handler -> Arguments.of(place, handler)));
+        .flatMap(place ->
+            Stream.of("returns", "commits", "throws", "steps", "sleeps")
+                .map(handler -> Arguments.of(place, handler)));
   }
 
   /** Until a handler waits, its entries name the branch that registered it. */
@@ -273,15 +268,14 @@ class FailingStepsTest {
                 }
               });
           Runnable charge = () -> step(context, "charge").thenWait().call();
-          return context.saga(
-              saga -> {
-                if (place.equals("compensation")) {
-                  saga.compensateWith(charge::run);
-                } else {
-                  charge.run();
-                }
-                return context.receive("never", String.class);
-              });
+          return context.saga(saga -> {
+            if (place.equals("compensation")) {
+              saga.compensateWith(charge::run);
+            } else {
+              charge.run();
+            }
+            return context.receive("never", String.class);
+          });
         };
     cluster.run(
         type(
@@ -314,20 +308,19 @@ class FailingStepsTest {
   @Test
   void aHandlersFailureEndsTheRetriesOfAStoredEdition1Run() {
     cluster.run(
-        Rules.EDITION_1.type(
-            (context, _) -> {
-              context.onSignal(
-                  "note",
-                  String.class,
-                  _ -> {
-                    throw new ArithmeticException();
-                  });
-              try {
-                return charge(context, "");
-              } catch (ArithmeticException fromHandler) {
-                return context.receive("never", String.class);
-              }
-            }));
+        Rules.EDITION_1.type((context, _) -> {
+          context.onSignal(
+              "note",
+              String.class,
+              _ -> {
+                throw new ArithmeticException();
+              });
+          try {
+            return charge(context, "");
+          } catch (ArithmeticException fromHandler) {
+            return context.receive("never", String.class);
+          }
+        }));
     assertThat(groups()).hasSize(1);
     cluster.racing.signal("note", "");
 
@@ -348,25 +341,24 @@ class FailingStepsTest {
     boolean races = random.nextInt(3) == 0;
     WorkflowCode<String, String> code =
         (context, _) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> step(context, "refund").thenWait().call());
-                  if (races) {
-                    var _ =
-                        context.race(
-                            List.of(
-                                () -> branch(context, "a", kinds.get(0)),
-                                () -> {
-                                  context.sleep(Duration.ofSeconds(25));
-                                  return "";
-                                }));
-                  } else {
-                    var _ =
-                        context.all(
-                            List.of(0, 1), i -> branch(context, i == 0 ? "a" : "b", kinds.get(i)));
-                  }
-                  return branch(context, "c", kinds.get(2));
-                });
+            context.saga(saga -> {
+              saga.compensateWith(() -> step(context, "refund").thenWait().call());
+              if (races) {
+                var _ =
+                    context.race(
+                        List.of(
+                            () -> branch(context, "a", kinds.get(0)),
+                            () -> {
+                              context.sleep(Duration.ofSeconds(25));
+                              return "";
+                            }));
+              } else {
+                var _ =
+                    context.all(
+                        List.of(0, 1), i -> branch(context, i == 0 ? "a" : "b", kinds.get(i)));
+              }
+              return branch(context, "c", kinds.get(2));
+            });
     cluster.down.addAll(List.of("a", "b", "c", "refund"));
     cluster.run(type(code));
 

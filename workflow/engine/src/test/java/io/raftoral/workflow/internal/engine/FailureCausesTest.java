@@ -54,9 +54,8 @@ class FailureCausesTest extends Scenarios {
   @Test
   void anEffectsRootCauseAppearsInTheExceptionDescriptionAndHistoryOnEveryNode() {
     TestCluster testCluster =
-        runWorkflow(
-            (context, input) ->
-                context.<String>sideEffect("charge", String.class, call -> pay()).call());
+        runWorkflow((context, input) ->
+            context.<String>sideEffect("charge", String.class, call -> pay()).call());
     for (int node = 1; node <= 3; node++) {
       assertThat(clientException(testCluster, node))
           .hasRootCauseMessage(ROOT_MESSAGE)
@@ -75,20 +74,18 @@ class FailureCausesTest extends Scenarios {
   @Test
   void theWorkflowSeesTheSameCausesOnEveryNode() {
     TestCluster testCluster =
-        runWorkflow(
-            (context, input) -> {
-              try {
-                return context.<String>sideEffect("charge", String.class, call -> pay()).call();
-              } catch (SideEffectFailedException failed) {
-                RecordedException cause =
-                    (RecordedException) Objects.requireNonNull(failed.getCause());
-                Throwable root = Objects.requireNonNull(cause.getCause());
-                context
-                    .replicated("seen", String.class, "")
-                    .set(cause + "|" + root + "|" + root.getStackTrace()[0]);
-                return "";
-              }
-            });
+        runWorkflow((context, input) -> {
+          try {
+            return context.<String>sideEffect("charge", String.class, call -> pay()).call();
+          } catch (SideEffectFailedException failed) {
+            RecordedException cause = (RecordedException) Objects.requireNonNull(failed.getCause());
+            Throwable root = Objects.requireNonNull(cause.getCause());
+            context
+                .replicated("seen", String.class, "")
+                .set(cause + "|" + root + "|" + root.getStackTrace()[0]);
+            return "";
+          }
+        });
     String seen = Objects.requireNonNull(testCluster.variables(3, "w").get("seen"));
     assertThat(seen)
         .contains(
@@ -100,19 +97,16 @@ class FailureCausesTest extends Scenarios {
   @Test
   void failedCompensationsAreAttachedToTheOriginalFailure() {
     TestCluster testCluster =
-        runWorkflow(
-            (context, input) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(
-                          () -> context.sideEffect("refund", String.class, call -> pay()).call());
-                      IllegalStateException originalFailure = new IllegalStateException("sold out");
-                      saga.compensateWith(
-                          () -> {
-                            throw originalFailure;
-                          });
-                      throw originalFailure;
-                    }));
+        runWorkflow((context, input) ->
+            context.saga(saga -> {
+              saga.compensateWith(
+                  () -> context.sideEffect("refund", String.class, call -> pay()).call());
+              IllegalStateException originalFailure = new IllegalStateException("sold out");
+              saga.compensateWith(() -> {
+                throw originalFailure;
+              });
+              throw originalFailure;
+            }));
     assertThat(testCluster.describe(2, "w").failureMessage()).isEqualTo("sold out");
     assertThat(testCluster.describe(2, "w").failureTrace())
         .contains("Suppressed: ", "refund failed", ROOT_MESSAGE);
@@ -161,17 +155,16 @@ class FailureCausesTest extends Scenarios {
   void truncatingLongCauseChainsAndMessagesKeepsTheRootCause() {
     String longMessage = "x".repeat(100_000);
     TestCluster testCluster =
-        runWorkflow(
-            (context, input) -> {
-              Exception failed = new IOException(ROOT_MESSAGE);
-              for (int i = 0; i < 200; i++) {
-                failed = new IllegalStateException(longMessage, failed);
-                for (int j = 0; j < 50; j++) {
-                  failed.addSuppressed(new IOException(longMessage));
-                }
-              }
-              throw failed;
-            });
+        runWorkflow((context, input) -> {
+          Exception failed = new IOException(ROOT_MESSAGE);
+          for (int i = 0; i < 200; i++) {
+            failed = new IllegalStateException(longMessage, failed);
+            for (int j = 0; j < 50; j++) {
+              failed.addSuppressed(new IOException(longMessage));
+            }
+          }
+          throw failed;
+        });
     assertThat(testCluster.describe(2, "w").failureTrace())
         .contains("Caused by: java.io.IOException: " + ROOT_MESSAGE)
         .hasSizeLessThan(50_000);
@@ -190,15 +183,14 @@ class FailureCausesTest extends Scenarios {
                 .failureTrace())
         .contains("first", "second");
     TestCluster testCluster =
-        runWorkflow(
-            (context, input) -> {
-              throw new IllegalStateException("odd") {
-                @Override
-                public synchronized Throwable getCause() {
-                  throw new IllegalStateException("no cause");
-                }
-              };
-            });
+        runWorkflow((context, input) -> {
+          throw new IllegalStateException("odd") {
+            @Override
+            public synchronized Throwable getCause() {
+              throw new IllegalStateException("no cause");
+            }
+          };
+        });
     assertThat(testCluster.describe(1, "w").failureMessage()).isEqualTo("odd");
   }
 }

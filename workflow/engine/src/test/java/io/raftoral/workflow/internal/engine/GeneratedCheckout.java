@@ -122,15 +122,11 @@ record GeneratedCheckout(String source) {
       ByteArrayOutputStream errors = new ByteArrayOutputStream();
       String classPath =
           Stream.of(Workflow.class, JsonAlias.class, Nullable.class)
-              .map(
-                  type ->
-                      Path.of(
-                              URI.create(
-                                  type.getProtectionDomain()
-                                      .getCodeSource()
-                                      .getLocation()
-                                      .toString()))
-                          .toString())
+              .map(type ->
+                  Path.of(
+                          URI.create(
+                              type.getProtectionDomain().getCodeSource().getLocation().toString()))
+                      .toString())
               .collect(Collectors.joining(File.pathSeparator));
       int status =
           ToolProvider.getSystemJavaCompiler()

@@ -28,27 +28,24 @@ class HandlerFailuresTest {
   void aCompensationFinishesAlsoInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  context.onSignal(
-                      "mail",
-                      String.class,
-                      each -> {
-                        if (each.equals("throw")) {
-                          throw new IllegalArgumentException();
-                        }
-                        call(context, ledger, each);
-                      });
-                  return context.saga(
-                      saga -> {
-                        saga.compensateWith(
-                            () -> {
-                              context.sleep(SECOND);
-                              call(context, ledger, "refund");
-                            });
-                        return call(context, ledger, "fail to ship");
-                      });
-                }));
+            rules.type((context, _) -> {
+              context.onSignal(
+                  "mail",
+                  String.class,
+                  each -> {
+                    if (each.equals("throw")) {
+                      throw new IllegalArgumentException();
+                    }
+                    call(context, ledger, each);
+                  });
+              return context.saga(saga -> {
+                saga.compensateWith(() -> {
+                  context.sleep(SECOND);
+                  call(context, ledger, "refund");
+                });
+                return call(context, ledger, "fail to ship");
+              });
+            }));
     cluster.signal("mail", "fail to mail");
     cluster.signal("mail", "throw");
     assertThat(cluster.finish().failureMessage()).contains("fail to ship");
@@ -61,16 +58,15 @@ class HandlerFailuresTest {
   void aCallDoesNotThrowTheFailureOfAHandlerEvenInAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  context.onSignal("mail", String.class, each -> call(context, ledger, each));
-                  context.receive("go", String.class);
-                  try {
-                    return call(context, ledger, "card");
-                  } catch (SideEffectFailedException _) {
-                    return call(context, ledger, "backup");
-                  }
-                }));
+            rules.type((context, _) -> {
+              context.onSignal("mail", String.class, each -> call(context, ledger, each));
+              context.receive("go", String.class);
+              try {
+                return call(context, ledger, "card");
+              } catch (SideEffectFailedException _) {
+                return call(context, ledger, "backup");
+              }
+            }));
     cluster.proposeSignal("go", "");
     cluster.signal("mail", "fail to mail");
     assertThat(cluster.finish().summary().status())
@@ -84,21 +80,20 @@ class HandlerFailuresTest {
   void aHandlersOwnExceptionInterruptsOnlyAStoredEdition1Run(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  context.onSignal(
-                      "abort",
-                      String.class,
-                      _ -> {
-                        throw new IllegalArgumentException();
-                      });
-                  try {
-                    context.sleep(SECOND);
-                    return "slept";
-                  } catch (IllegalArgumentException _) {
-                    return "aborted";
-                  }
-                }));
+            rules.type((context, _) -> {
+              context.onSignal(
+                  "abort",
+                  String.class,
+                  _ -> {
+                    throw new IllegalArgumentException();
+                  });
+              try {
+                context.sleep(SECOND);
+                return "slept";
+              } catch (IllegalArgumentException _) {
+                return "aborted";
+              }
+            }));
     cluster.signal("abort", "");
     cluster.assertResult(rules.includeEdition2() ? "slept" : "aborted");
     assertThat(cluster.warningKinds()).hasSize(rules.includeEdition2() ? 1 : 0);
@@ -140,12 +135,11 @@ class HandlerFailuresTest {
     RacingCluster cluster =
         RacingCluster.running(
             child,
-            type(
-                (context, _) -> {
-                  context.onSignal("mail", String.class, each -> call(context, ledger, each));
-                  context.startChild(child, "c", "").result();
-                  return call(context, ledger, "pay");
-                }));
+            type((context, _) -> {
+              context.onSignal("mail", String.class, each -> call(context, ledger, each));
+              context.startChild(child, "c", "").result();
+              return call(context, ledger, "pay");
+            }));
     cluster.signal("mail", "fail to mail");
     cluster.assertResult("pay");
     assertThat(ledger).containsExactly("fail to mail", "pay");

@@ -104,18 +104,16 @@ class HandlersTest extends Scenarios {
   @Test
   void aChildsEndDoesNotOvertakeASignalOfTheSameBatch() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
-              context.<String>onSignal("add", String.class, seen::set);
-              for (var child :
-                  List.of(
-                      context.startChild(CHILD, "a", "wait"),
-                      context.startChild(CHILD, "b", "wait"))) {
-                assertThatThrownBy(child::result).isInstanceOf(WorkflowFailedException.class);
-              }
-              return seen.get();
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
+          context.<String>onSignal("add", String.class, seen::set);
+          for (var child :
+              List.of(
+                  context.startChild(CHILD, "a", "wait"), context.startChild(CHILD, "b", "wait"))) {
+            assertThatThrownBy(child::result).isInstanceOf(WorkflowFailedException.class);
+          }
+          return seen.get();
+        });
     for (Request.Command request :
         List.of(
             new Request.Cancel("a", "c", "enough", true),
@@ -234,11 +232,10 @@ class HandlersTest extends Scenarios {
   @Test
   void anEffectKeepsItsKeyAcrossAFailoverEvenIfAHandlerRan() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> notes = notes(context);
-              return blockingEffect(context).call() + notes.get();
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> notes = notes(context);
+          return blockingEffect(context).call() + notes.get();
+        });
     note("a", "a").accept(testCluster);
     make(Trouble.LEADER_CRASHES, testCluster);
     note("b", "ab").accept(testCluster);
@@ -255,16 +252,14 @@ class HandlersTest extends Scenarios {
   @Test
   void handlersRunDuringAnAtMostOnceEffectWithoutRepeatingIt() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> notes = notes(context);
-              try {
-                return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call()
-                    + notes.get();
-              } catch (OutcomeUnknownException unknown) {
-                return "unknown" + notes.get();
-              }
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> notes = notes(context);
+          try {
+            return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call() + notes.get();
+          } catch (OutcomeUnknownException unknown) {
+            return "unknown" + notes.get();
+          }
+        });
     note("a", "a").accept(testCluster);
     make(Trouble.LEADER_CRASHES, testCluster);
     assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"unknowna\"");
@@ -274,25 +269,24 @@ class HandlersTest extends Scenarios {
   @Test
   void progressReportedAfterAHandlerRanSurvivesAFailover() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              notes(context);
-              return context
-                  .sideEffect(
-                      "copy",
-                      String.class,
-                      effect -> {
-                        int from = effect.progress().last(Integer.class).orElse(0);
-                        if (from == 0) {
-                          cluster.get().world.block();
-                          cluster.get().world.call(effect);
-                          effect.progress().report(7);
-                          cluster.get().runtime.block();
-                        }
-                        return "from " + from;
-                      })
-                  .call();
-            });
+        started((context, input) -> {
+          notes(context);
+          return context
+              .sideEffect(
+                  "copy",
+                  String.class,
+                  effect -> {
+                    int from = effect.progress().last(Integer.class).orElse(0);
+                    if (from == 0) {
+                      cluster.get().world.block();
+                      cluster.get().world.call(effect);
+                      effect.progress().report(7);
+                      cluster.get().runtime.block();
+                    }
+                    return "from " + from;
+                  })
+              .call();
+        });
     note("a", "a").accept(testCluster);
     unblock(testCluster);
     testCluster.advance(1_000);
@@ -303,11 +297,10 @@ class HandlersTest extends Scenarios {
   @Test
   void aHandlerThatFailsDuringAnEffectDoesNotFailTheRun() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              notes(context);
-              return blockingEffect(context).call();
-            });
+        started((context, input) -> {
+          notes(context);
+          return blockingEffect(context).call();
+        });
     send(testCluster, "fail", "f", "broken", false);
     assertThat(testCluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
     unblock(testCluster);
@@ -331,21 +324,20 @@ class HandlersTest extends Scenarios {
                         .withMaxJournal(20)
                         .withMaxOpenRuns(1000)
                         .withMaxOutstandingStarts(1000)),
-            type(
-                (context, input) -> {
-                  ReplicatedVar<Integer> count = context.replicated("count", Integer.class, 0);
-                  context.<String, Integer>onUpdate(
-                      "note",
-                      String.class,
-                      Integer.class,
-                      more -> {
-                        for (int i = 0; i < 50; i++) {
-                          count.update(before -> before + 1);
-                        }
-                        return count.get();
-                      });
-                  return blockingEffect(context).withTimeout(Duration.ofHours(1)).call();
-                }));
+            type((context, input) -> {
+              ReplicatedVar<Integer> count = context.replicated("count", Integer.class, 0);
+              context.<String, Integer>onUpdate(
+                  "note",
+                  String.class,
+                  Integer.class,
+                  more -> {
+                    for (int i = 0; i < 50; i++) {
+                      count.update(before -> before + 1);
+                    }
+                    return count.get();
+                  });
+              return blockingEffect(context).withTimeout(Duration.ofHours(1)).call();
+            }));
     cluster.set(testCluster);
     testCluster.elect(1);
     testCluster.settle();
@@ -367,13 +359,10 @@ class HandlersTest extends Scenarios {
   @Test
   void aHandlerThatFailsDoesNotEndTheAwaitedBranches() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              notes(context);
-              return context
-                  .all(List.of(waitsFor(context, "x"), waitsFor(context, "y")))
-                  .toString();
-            });
+        started((context, input) -> {
+          notes(context);
+          return context.all(List.of(waitsFor(context, "x"), waitsFor(context, "y"))).toString();
+        });
     send(testCluster, "fail", "f", "broken", false);
     for (int node = 1; node <= 3; node++) {
       RunDescription run = testCluster.describe(node, "w");
@@ -386,22 +375,20 @@ class HandlersTest extends Scenarios {
   @Test
   void aSignalThatHasAHandlerCannotBeReceivedByABranchAsWell() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              notes(context);
-              return context.all(List.of(() -> context.receive("fail", String.class))).toString();
-            });
+        started((context, input) -> {
+          notes(context);
+          return context.all(List.of(() -> context.receive("fail", String.class))).toString();
+        });
     assertThat(testCluster.describe(2, "w").failureMessage()).contains("has a handler");
   }
 
   @Test
   void anEffectInterruptedDuringAHandlerEndsWithTheRun() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              notes(context);
-              return blockingEffect(context).call();
-            });
+        started((context, input) -> {
+          notes(context);
+          return blockingEffect(context).call();
+        });
     note("a", "a").accept(testCluster);
     var cancelled =
         testCluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
@@ -414,21 +401,20 @@ class HandlersTest extends Scenarios {
   @Test
   void anEffectSeesVariablesAsTheyWereWhenItBegan() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> notes = notes(context);
-              notes.set("0");
-              return context
-                  .sideEffect(
-                      "looks",
-                      String.class,
-                      effect -> {
-                        cluster.get().world.blockAtFirst();
-                        cluster.get().world.call(effect);
-                        return notes.get();
-                      })
-                  .call();
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> notes = notes(context);
+          notes.set("0");
+          return context
+              .sideEffect(
+                  "looks",
+                  String.class,
+                  effect -> {
+                    cluster.get().world.blockAtFirst();
+                    cluster.get().world.call(effect);
+                    return notes.get();
+                  })
+              .call();
+        });
     note("a", "0a").accept(testCluster);
     unblock(testCluster);
     assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"0\"");

@@ -65,20 +65,19 @@ class HostileCodeTest {
   void aSerializationErrorBlocksTheRunWithoutRepeatingAnAtMostOnceEffect() {
     AtomicInteger executions = new AtomicInteger();
     TestCluster cluster =
-        startWorkflow(
-            (context, input) ->
-                context
-                    .sideEffect(
-                        "charge",
-                        Trap.class,
-                        effect -> {
-                          executions.incrementAndGet();
-                          return new Trap("x");
-                        })
-                    .withTimeout(Duration.ofHours(1))
-                    .withDelivery(Delivery.AT_MOST_ONCE)
-                    .call()
-                    .id());
+        startWorkflow((context, input) ->
+            context
+                .sideEffect(
+                    "charge",
+                    Trap.class,
+                    effect -> {
+                      executions.incrementAndGet();
+                      return new Trap("x");
+                    })
+                .withTimeout(Duration.ofHours(1))
+                .withDelivery(Delivery.AT_MOST_ONCE)
+                .call()
+                .id());
     assertThat(executions).hasValue(1);
     RunDescription run = cluster.describe(3, "w");
     assertThat(run.problem()).contains("does not survive a JSON round trip: sprung");
@@ -89,19 +88,18 @@ class HostileCodeTest {
   void anErrorInAComputationIsItsOutcomeOnEveryReplica() {
     RunDescription run =
         assertFinishedOnAllNodes(
-            startWorkflow(
-                (context, input) -> {
-                  try {
-                    return context.compute(
-                        "c",
-                        String.class,
-                        () -> {
-                          throw new NoClassDefFoundError("Missing");
-                        });
-                  } catch (SideEffectFailedException failed) {
-                    return failed.failureType();
-                  }
-                }));
+            startWorkflow((context, input) -> {
+              try {
+                return context.compute(
+                    "c",
+                    String.class,
+                    () -> {
+                      throw new NoClassDefFoundError("Missing");
+                    });
+              } catch (SideEffectFailedException failed) {
+                return failed.failureType();
+              }
+            }));
 
     assertThat(run.result()).isEqualTo("\"java.lang.NoClassDefFoundError\"");
   }
@@ -110,24 +108,23 @@ class HostileCodeTest {
   void anExceptionWhoseMessageThrowsFailsTheRunAndIsAnOutcomeOfAnEffect() {
     RunDescription run =
         assertFinishedOnAllNodes(
-            startWorkflow(
-                (context, input) -> {
-                  try {
-                    context
-                        .sideEffect(
-                            "e",
-                            String.class,
-                            effect -> {
-                              throw new UnreadableMessageException();
-                            })
-                        .withTimeout(Duration.ofHours(1))
-                        .withRetry(RetryPolicy.NONE)
-                        .call();
-                  } catch (SideEffectFailedException failed) {
-                    context.now();
-                  }
-                  throw new UnreadableMessageException();
-                }));
+            startWorkflow((context, input) -> {
+              try {
+                context
+                    .sideEffect(
+                        "e",
+                        String.class,
+                        effect -> {
+                          throw new UnreadableMessageException();
+                        })
+                    .withTimeout(Duration.ofHours(1))
+                    .withRetry(RetryPolicy.NONE)
+                    .call();
+              } catch (SideEffectFailedException failed) {
+                context.now();
+              }
+              throw new UnreadableMessageException();
+            }));
 
     assertThat(run.failureType()).isEqualTo(UnreadableMessageException.class.getName());
     assertThat(run.failureMessage()).contains("IllegalStateException");
@@ -137,29 +134,26 @@ class HostileCodeTest {
   @Test
   void anErrorInANoOpDoesNotBlockTheReplica() {
     assertFinishedOnAllNodes(
-        startWorkflow(
-            (context, input) ->
-                context
-                    .sideEffect("e", String.class, effect -> "done")
-                    .withTimeout(Duration.ofHours(1))
-                    .withNoOp(
-                        value -> {
-                          throw new NoClassDefFoundError("Missing");
-                        })
-                    .call()));
+        startWorkflow((context, input) ->
+            context
+                .sideEffect("e", String.class, effect -> "done")
+                .withTimeout(Duration.ofHours(1))
+                .withNoOp(value -> {
+                  throw new NoClassDefFoundError("Missing");
+                })
+                .call()));
   }
 
   @Test
   void anOverflowingTimeoutMeansNoTimeout() {
     RunDescription run =
         assertFinishedOnAllNodes(
-            startWorkflow(
-                (context, input) ->
-                    context
-                        .sideEffect("e", String.class, effect -> "done")
-                        .withTimeout(Duration.ofSeconds(Long.MAX_VALUE))
-                        .withHeartbeatTimeout(Duration.ofHours(1))
-                        .call()));
+            startWorkflow((context, input) ->
+                context
+                    .sideEffect("e", String.class, effect -> "done")
+                    .withTimeout(Duration.ofSeconds(Long.MAX_VALUE))
+                    .withHeartbeatTimeout(Duration.ofHours(1))
+                    .call()));
 
     assertThat(run.result()).isEqualTo("\"done\"");
   }
@@ -212,15 +206,14 @@ class HostileCodeTest {
   void aRunWithLargeValuesIsRebuiltAndDescribedInBoundedPieces() {
     String large = "x".repeat(300_000);
     TestCluster cluster =
-        startWorkflow(
-            (context, input) -> {
-              for (int i = 0; i < 10; i++) {
-                context.replicated("v", String.class, "").set(large + i);
-                context.commit();
-              }
-              context.sleep(Duration.ofSeconds(10));
-              return "done";
-            });
+        startWorkflow((context, input) -> {
+          for (int i = 0; i < 10; i++) {
+            context.replicated("v", String.class, "").set(large + i);
+            context.commit();
+          }
+          context.sleep(Duration.ofSeconds(10));
+          return "done";
+        });
     cluster.crash(1);
     cluster.elect(2);
     cluster.settle();

@@ -129,13 +129,12 @@ class IndexBudgetTest {
 
   private void start(String prefix, int runs, boolean waiting) {
     IntStream.range(0, runs)
-        .forEach(
-            run -> {
-              cluster.submit("order", prefix + run, String.valueOf(waiting));
-              if (run % RUNS_PER_MILLISECOND == 0) {
-                cluster.advance(1);
-              }
-            });
+        .forEach(run -> {
+          cluster.submit("order", prefix + run, String.valueOf(waiting));
+          if (run % RUNS_PER_MILLISECOND == 0) {
+            cluster.advance(1);
+          }
+        });
     cluster.settle();
   }
 

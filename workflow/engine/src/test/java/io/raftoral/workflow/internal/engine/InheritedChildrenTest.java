@@ -93,15 +93,14 @@ class InheritedChildrenTest extends Scenarios {
   @Test
   void theParentClosePolicyAppliesWhenTheLastRunEnds() {
     TestCluster testCluster =
-        startParent(
-            (context, input) -> {
-              if (input.equals("in")) {
-                context.startChild(CHILD, "closed", "wait");
-                context.startChild(CHILD, "free", "wait", ParentClosePolicy.ABANDON);
-                return context.continueAsNew("1", WITH_CHILDREN);
-              }
-              return context.receive("end", String.class);
-            });
+        startParent((context, input) -> {
+          if (input.equals("in")) {
+            context.startChild(CHILD, "closed", "wait");
+            context.startChild(CHILD, "free", "wait", ParentClosePolicy.ABANDON);
+            return context.continueAsNew("1", WITH_CHILDREN);
+          }
+          return context.receive("end", String.class);
+        });
     assertThat(testCluster.describe(1, "closed").summary().status()).isEqualTo(RunStatus.RUNNING);
     signalTo("w", "end").accept(testCluster);
     testCluster.settle();
@@ -112,21 +111,20 @@ class InheritedChildrenTest extends Scenarios {
   @Test
   void childrenAreNotInheritedByDefault() {
     TestCluster testCluster =
-        startParent(
-            (context, input) -> {
-              if (input.equals("in")) {
-                context.startChild(CHILD, "child", "wait", ParentClosePolicy.ABANDON);
-                return context.continueAsNew("1");
-              }
-              ChildWorkflow<String> child = context.child("child", String.class);
-              try {
-                return child.result();
-              } catch (WorkflowFailedException failure) {
-                return Objects.requireNonNull(failure.getMessage()).contains("was not started")
-                    ? "a stranger"
-                    : "";
-              }
-            });
+        startParent((context, input) -> {
+          if (input.equals("in")) {
+            context.startChild(CHILD, "child", "wait", ParentClosePolicy.ABANDON);
+            return context.continueAsNew("1");
+          }
+          ChildWorkflow<String> child = context.child("child", String.class);
+          try {
+            return child.result();
+          } catch (WorkflowFailedException failure) {
+            return Objects.requireNonNull(failure.getMessage()).contains("was not started")
+                ? "a stranger"
+                : "";
+          }
+        });
     assertThat(testCluster.describe(3, "w").result()).isEqualTo("\"a stranger\"");
   }
 

@@ -405,11 +405,10 @@ class LargeWorkTest {
           try {
             return code.run(context, input);
           } catch (WorkflowCancelledException cancelled) {
-            context.shielded(
-                () -> {
-                  context.sleep(Duration.ofSeconds(seconds));
-                  context.sideEffect("undo", Boolean.class, _ -> calls.add(id)).call();
-                });
+            context.shielded(() -> {
+              context.sleep(Duration.ofSeconds(seconds));
+              context.sideEffect("undo", Boolean.class, _ -> calls.add(id)).call();
+            });
             throw cancelled;
           }
         });

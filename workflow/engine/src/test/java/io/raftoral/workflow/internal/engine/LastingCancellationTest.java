@@ -49,13 +49,11 @@ class LastingCancellationTest {
   void anEndlessLoopEndsAndCompensates() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) ->
-                    context.saga(
-                        saga -> {
-                          saga.compensateWith(() -> call(context, ledger, "undo"));
-                          return payroll(context, Integer.MAX_VALUE);
-                        })));
+            type((context, _) ->
+                context.saga(saga -> {
+                  saga.compensateWith(() -> call(context, ledger, "undo"));
+                  return payroll(context, Integer.MAX_VALUE);
+                })));
     cluster.cancel();
     assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(ledger).containsExactly("pay", "undo");
@@ -65,15 +63,14 @@ class LastingCancellationTest {
   void aRaceAroundAnEndlessLoopEndsOnlyTheLoser() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) ->
-                    call(
-                        context,
-                        ledger,
-                        context.race(
-                            List.<Callable<String>>of(
-                                () -> payroll(context, Integer.MAX_VALUE),
-                                () -> context.receive("stop", String.class))))));
+            type((context, _) ->
+                call(
+                    context,
+                    ledger,
+                    context.race(
+                        List.<Callable<String>>of(
+                            () -> payroll(context, Integer.MAX_VALUE),
+                            () -> context.receive("stop", String.class))))));
     cluster.signal("stop", "stopped");
     cluster.assertResult("stopped");
     assertThat(ledger).containsExactly("pay", "stopped");
@@ -83,19 +80,16 @@ class LastingCancellationTest {
   void shieldedCleanupRunsButAHandlerDuringItStartsNothing() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) -> {
-                  context.onSignal("add", String.class, each -> call(context, ledger, each));
-                  try {
-                    return context.receive("never", String.class);
-                  } finally {
-                    context.shielded(() -> context.sleep(SECOND));
-                    context.shielded(
-                        () ->
-                            context.all(
-                                List.<Callable<String>>of(() -> call(context, ledger, "release"))));
-                  }
-                }));
+            type((context, _) -> {
+              context.onSignal("add", String.class, each -> call(context, ledger, each));
+              try {
+                return context.receive("never", String.class);
+              } finally {
+                context.shielded(() -> context.sleep(SECOND));
+                context.shielded(() ->
+                    context.all(List.<Callable<String>>of(() -> call(context, ledger, "release"))));
+              }
+            }));
     cluster.cancel();
     cluster.signal("add", "a");
     cluster.nodes.elect(2);
@@ -109,12 +103,11 @@ class LastingCancellationTest {
   void aCancellationDuringAShieldedRaceFollowsItAlsoInAStoredThreadsRun(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(
-            rules.type(
-                (context, _) -> {
-                  context.shielded(
-                      () -> context.race(List.<Callable<String>>of(() -> payroll(context, 2))));
-                  return call(context, ledger, "next");
-                }));
+            rules.type((context, _) -> {
+              context.shielded(
+                  () -> context.race(List.<Callable<String>>of(() -> payroll(context, 2))));
+              return call(context, ledger, "next");
+            }));
     cluster.cancel();
     assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(ledger).containsExactly("pay", "pay");
@@ -133,9 +126,8 @@ class LastingCancellationTest {
   void branchesCannotHideTheCancellation() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) ->
-                    context.all(List.of(1, 2, 3), 1, _ -> payroll(context, 1)).toString()));
+            type((context, _) ->
+                context.all(List.of(1, 2, 3), 1, _ -> payroll(context, 1)).toString()));
     cluster.cancel();
     assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(ledger).containsExactly("pay");
@@ -145,13 +137,11 @@ class LastingCancellationTest {
   void aSagaWithSkippedStepsCompensates() {
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, _) ->
-                    context.saga(
-                        saga -> {
-                          saga.compensateWith(() -> call(context, ledger, "undo"));
-                          return payroll(context, 2);
-                        })));
+            type((context, _) ->
+                context.saga(saga -> {
+                  saga.compensateWith(() -> call(context, ledger, "undo"));
+                  return payroll(context, 2);
+                })));
     cluster.cancel();
     assertThat(ledger).containsExactly("pay", "undo");
   }

@@ -119,15 +119,14 @@ class LatencyRecorderTest {
   void eachEffectAttemptIsRecordedWithItsOutcome() {
     TestCluster cluster =
         clusterWithRecorders(
-            effect(
-                call -> {
-                  switch (call.attempt()) {
-                    case 1 -> throw new IOException("no");
-                    case 2 -> currentCluster.get().runtime.block();
-                    default -> {}
-                  }
-                  return "done";
-                }));
+            effect(call -> {
+              switch (call.attempt()) {
+                case 1 -> throw new IOException("no");
+                case 2 -> currentCluster.get().runtime.block();
+                default -> {}
+              }
+              return "done";
+            }));
     cluster.submit("effect", "w", "\"\"");
     cluster.advance(60_000);
 
@@ -143,11 +142,10 @@ class LatencyRecorderTest {
   void anInterruptedEffectIsRecordedByBothLeaders() {
     TestCluster cluster =
         clusterWithRecorders(
-            effect(
-                call -> {
-                  currentCluster.get().world.call(call);
-                  return "done";
-                }));
+            effect(call -> {
+              currentCluster.get().world.call(call);
+              return "done";
+            }));
     cluster.world.block();
     cluster.submit("effect", "w", "\"\"");
     cluster.advance(2_000);

@@ -46,24 +46,23 @@ class ManyWaitersTest {
       List<String> names = new ArrayList<>(NAMES);
       Collections.shuffle(names, random);
       IntStream.range(1, names.size())
-          .forEach(
-              i -> {
-                cluster.proposeSignal(names.get(i), "" + i);
-                switch (random.nextInt(8)) {
-                  case 0, 1 -> cluster.proposeSignal("step", "");
-                  case 2 -> cluster.proposeSignal("unknown", "");
-                  case 3, 4 -> {
-                    cluster.commitOnce();
-                    cluster.runAhead(0);
-                  }
-                  case 5 -> {
-                    cluster.commitOnce();
-                    cluster.nodes.elect(1 + cluster.nodes.leader() % 3);
-                    cluster.nodes.settle();
-                  }
-                  default -> {}
-                }
-              });
+          .forEach(i -> {
+            cluster.proposeSignal(names.get(i), "" + i);
+            switch (random.nextInt(8)) {
+              case 0, 1 -> cluster.proposeSignal("step", "");
+              case 2 -> cluster.proposeSignal("unknown", "");
+              case 3, 4 -> {
+                cluster.commitOnce();
+                cluster.runAhead(0);
+              }
+              case 5 -> {
+                cluster.commitOnce();
+                cluster.nodes.elect(1 + cluster.nodes.leader() % 3);
+                cluster.nodes.settle();
+              }
+              default -> {}
+            }
+          });
       if (random.nextBoolean()) {
         // All timers are due together with the last burst.
         cluster.commitOnce();

@@ -66,10 +66,9 @@ class MisbehaviourTest {
   void anExceptionFailsTheRunWithTypeAndMessage() {
     RunDescription run =
         assertSameOnAllNodes(
-            startWorkflow(
-                (context, input) -> {
-                  throw new IllegalStateException("no stock");
-                }));
+            startWorkflow((context, input) -> {
+              throw new IllegalStateException("no stock");
+            }));
 
     assertThat(run.summary().status()).isEqualTo(RunStatus.FAILED);
     assertThat(run.failureType()).isEqualTo("java.lang.IllegalStateException");
@@ -93,11 +92,10 @@ class MisbehaviourTest {
   void anErrorFailsItsRun() {
     RunDescription run =
         assertSameOnAllNodes(
-            startWorkflow(
-                (context, input) -> {
-                  context.now();
-                  throw new NoClassDefFoundError("Missing");
-                }));
+            startWorkflow((context, input) -> {
+              context.now();
+              throw new NoClassDefFoundError("Missing");
+            }));
 
     assertThat(run.failureType()).isEqualTo("java.lang.NoClassDefFoundError");
   }
@@ -109,20 +107,19 @@ class MisbehaviourTest {
     TestCluster cluster =
         TestCluster.of(
             3,
-            type(
-                (context, input) -> {
-                  ReplicatedVar<Integer> n = context.replicated("n", Integer.class, 0);
-                  for (int i = 1; i <= 5; i++) {
-                    try {
-                      n.set(i);
-                      context.commit();
-                    } catch (Throwable everything) {
-                      swallowed.incrementAndGet();
-                    }
-                  }
-                  endedBySwallowing.incrementAndGet();
-                  return "n is " + n.get();
-                }));
+            type((context, input) -> {
+              ReplicatedVar<Integer> n = context.replicated("n", Integer.class, 0);
+              for (int i = 1; i <= 5; i++) {
+                try {
+                  n.set(i);
+                  context.commit();
+                } catch (Throwable everything) {
+                  swallowed.incrementAndGet();
+                }
+              }
+              endedBySwallowing.incrementAndGet();
+              return "n is " + n.get();
+            }));
     cluster.elect(1);
     cluster.settle();
     cluster.submit("w", "w", "\"in\"");
@@ -148,13 +145,12 @@ class MisbehaviourTest {
   void theContextMayNotBeUsedInsideAnEffect() {
     RunDescription run =
         assertSameOnAllNodes(
-            startWorkflow(
-                (context, input) ->
-                    context
-                        .sideEffect("e", String.class, effect -> context.now().toString())
-                        .withTimeout(Duration.ofHours(1))
-                        .withRetry(RetryPolicy.NONE)
-                        .call()));
+            startWorkflow((context, input) ->
+                context
+                    .sideEffect("e", String.class, effect -> context.now().toString())
+                    .withTimeout(Duration.ofHours(1))
+                    .withRetry(RetryPolicy.NONE)
+                    .call()));
 
     assertThat(run.failureType()).isEqualTo("io.raftoral.workflow.SideEffectFailedException");
     assertThat(run.failureMessage())
@@ -164,12 +160,11 @@ class MisbehaviourTest {
   @Test
   void theContextMayNotBeUsedOnAnotherThread() {
     AtomicReference<WorkflowContext> leaked = new AtomicReference<>();
-    startWorkflow(
-        (context, input) -> {
-          leaked.set(context);
-          context.now();
-          return input;
-        });
+    startWorkflow((context, input) -> {
+      leaked.set(context);
+      context.now();
+      return input;
+    });
 
     assertThatThrownBy(() -> leaked.get().now())
         .hasMessageContaining("has to stay on its own thread");
@@ -321,12 +316,8 @@ class MisbehaviourTest {
                     .requests()
                     .execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.NO_LEADER);
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .engine(1)
-                    .views()
-                    .list(io.raftoral.workflow.RunFilter.ALL.withPageToken("x")))
+    assertThatThrownBy(() ->
+            cluster.engine(1).views().list(io.raftoral.workflow.RunFilter.ALL.withPageToken("x")))
         .hasMessageContaining("not a page token");
   }
 
@@ -373,11 +364,10 @@ class MisbehaviourTest {
                         .withMaxJournal(20)
                         .withMaxOpenRuns(3)
                         .withMaxOutstandingStarts(2)),
-            type(
-                (context, input) -> {
-                  context.sleep(java.time.Duration.ofSeconds(1));
-                  return input;
-                }));
+            type((context, input) -> {
+              context.sleep(java.time.Duration.ofSeconds(1));
+              return input;
+            }));
     cluster.elect(1);
     cluster.settle();
     cluster.submit("w", "a", "\"in\"");

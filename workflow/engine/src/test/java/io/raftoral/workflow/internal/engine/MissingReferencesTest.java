@@ -32,17 +32,16 @@ class MissingReferencesTest extends QueueScenarios {
   private TestCluster withQueue() {
     TestCluster testCluster =
         three(
-            type(
-                (context, input) ->
-                    switch (input) {
-                      case "child queue" ->
-                          context
-                              .startChild(CHILD, "c", "in", ParentClosePolicy.TERMINATE, MISSPELLED)
-                              .result();
-                      case "child type" -> context.startChild(UNREGISTERED, "c", "in").result();
-                      case "child id" -> context.child("stranger", String.class).result();
-                      default -> input;
-                    }),
+            type((context, input) ->
+                switch (input) {
+                  case "child queue" ->
+                      context
+                          .startChild(CHILD, "c", "in", ParentClosePolicy.TERMINATE, MISSPELLED)
+                          .result();
+                  case "child type" -> context.startChild(UNREGISTERED, "c", "in").result();
+                  case "child id" -> context.child("stranger", String.class).result();
+                  default -> input;
+                }),
             CHILD);
     putQueue(testCluster, QUEUE.queue(), QueueLimits.NONE);
     return testCluster;
@@ -192,10 +191,9 @@ class MissingReferencesTest extends QueueScenarios {
             "type unregistered",
             "child id",
             "\"stranger\"")
-        .forEach(
-            (input, name) -> {
-              accepted(testCluster, start(input, input, null));
-              assertThat(testCluster.describe(1, input).failureMessage()).contains(name);
-            });
+        .forEach((input, name) -> {
+          accepted(testCluster, start(input, input, null));
+          assertThat(testCluster.describe(1, input).failureMessage()).contains(name);
+        });
   }
 }

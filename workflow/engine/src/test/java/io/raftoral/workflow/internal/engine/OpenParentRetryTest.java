@@ -153,13 +153,11 @@ class OpenParentRetryTest {
 
   @Test
   void theAdviceHidesTheTerminationFromTheOrdersOwnParent() {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> call(context, "apologize"));
-                  return context.startChild(child, "order", "order").result();
-                }));
+    run(context ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> call(context, "apologize"));
+          return context.startChild(child, "order", "order").result();
+        }));
 
     retry("c0");
     cluster.assertBooked("reserve", "charge", "ship");
@@ -168,20 +166,17 @@ class OpenParentRetryTest {
 
   @Test
   void theAdviceFinishesACompensationThatAwaitsAFallback() {
-    run(
-        context ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(() -> call(context, "release"));
-                  saga.compensateWith(
-                      () -> {
-                        if (outcome(pay(context, 0)).equals("failed")) {
-                          context.receive("fallback", String.class);
-                          call(context, "invoice");
-                        }
-                      });
-                  throw new IllegalStateException("sold out");
-                }));
+    run(context ->
+        context.saga(saga -> {
+          saga.compensateWith(() -> call(context, "release"));
+          saga.compensateWith(() -> {
+            if (outcome(pay(context, 0)).equals("failed")) {
+              context.receive("fallback", String.class);
+              call(context, "invoice");
+            }
+          });
+          throw new IllegalStateException("sold out");
+        }));
     assertThat(refusal()).contains(STILL_OPEN);
 
     retry("c0");
@@ -212,13 +207,12 @@ class OpenParentRetryTest {
 
   @Test
   void aParentThatWasPaidOtherwiseIsNotRewound() {
-    run(
-        context ->
-            context.any(
-                    List.<Callable<String>>of(
-                        () -> pay(context, 0).result(),
-                        () -> context.startChild(child, "other", "PT5S").result()))
-                + context.receive("delivered", String.class));
+    run(context ->
+        context.any(
+                List.<Callable<String>>of(
+                    () -> pay(context, 0).result(),
+                    () -> context.startChild(child, "other", "PT5S").result()))
+            + context.receive("delivered", String.class));
     assertThat(refusal()).contains("Let it finish");
   }
 
@@ -234,12 +228,11 @@ class OpenParentRetryTest {
 
   @Test
   void aFailureThatTheParentHasNotReceivedIsRetried() {
-    run(
-        context -> {
-          var payment = pay(context, 0);
-          context.sleep(Duration.ofSeconds(15));
-          return payment.result() + call(context, "ship");
-        });
+    run(context -> {
+      var payment = pay(context, 0);
+      context.sleep(Duration.ofSeconds(15));
+      return payment.result() + call(context, "ship");
+    });
     cluster.client.retryStep("c0", "");
     cluster.assertBooked("charge", "ship");
   }

@@ -23,11 +23,10 @@ class OperatorRetryTest {
   @CsvSource({"true, 23", "true, 25", "false, 23", "false, 25"})
   void aKeyThatGrowsOldBehindAPausedQueueNeedsAttention(boolean waits, int hours) {
     cluster.run(
-        type(
-            (context, _) -> {
-              Effect<String> charge = cluster.step(context, "charge").withLimit("bank");
-              return (waits ? charge.thenWait() : charge).call();
-            }));
+        type((context, _) -> {
+          Effect<String> charge = cluster.step(context, "charge").withLimit("bank");
+          return (waits ? charge.thenWait() : charge).call();
+        }));
     // The wait before the first request does not count.
     passHours(30);
     cluster.client.queues().put("bank", QueueLimits.NONE);
@@ -59,34 +58,33 @@ class OperatorRetryTest {
   void aStepResumesFromItsOwnProgressAlsoInAStoredThreadsRun(
       Rules rules, CodePosition position, int page) {
     cluster.run(
-        rules.type(
-            (context, _) -> {
-              context
-                  .sideEffect(
-                      "other",
-                      String.class,
-                      effect -> {
-                        effect.progress().report(99);
-                        return "";
-                      })
-                  .call();
-              return CodePosition.runAt(
-                  List.of(position),
-                  context,
-                  () ->
-                      context
-                          .sideEffect(
-                              "charge",
-                              String.class,
-                              effect -> {
-                                if (cluster.calls.isEmpty() && page > 0) {
-                                  effect.progress().report(page);
-                                }
-                                return cluster.book(effect)
-                                    + effect.progress().last(Integer.class).orElse(0);
-                              })
-                          .call());
-            }));
+        rules.type((context, _) -> {
+          context
+              .sideEffect(
+                  "other",
+                  String.class,
+                  effect -> {
+                    effect.progress().report(99);
+                    return "";
+                  })
+              .call();
+          return CodePosition.runAt(
+              List.of(position),
+              context,
+              () ->
+                  context
+                      .sideEffect(
+                          "charge",
+                          String.class,
+                          effect -> {
+                            if (cluster.calls.isEmpty() && page > 0) {
+                              effect.progress().report(page);
+                            }
+                            return cluster.book(effect)
+                                + effect.progress().last(Integer.class).orElse(0);
+                          })
+                      .call());
+        }));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     cluster.down.clear();
@@ -99,18 +97,14 @@ class OperatorRetryTest {
   @Test
   void aSleepAfterATotalTimeoutIsNotABackoff() {
     cluster.run(
-        type(
-            (context, _) -> {
-              try {
-                return cluster
-                    .step(context, "charge")
-                    .withTotalTimeout(Duration.ofMillis(500))
-                    .call();
-              } catch (SideEffectFailedException _) {
-                context.sleep(Duration.ofDays(1));
-                return "gave up";
-              }
-            }));
+        type((context, _) -> {
+          try {
+            return cluster.step(context, "charge").withTotalTimeout(Duration.ofMillis(500)).call();
+          } catch (SideEffectFailedException _) {
+            context.sleep(Duration.ofDays(1));
+            return "gave up";
+          }
+        }));
 
     assertThatThrownBy(() -> cluster.client.retryStep("w", "charge"))
         .hasMessageContaining("has no step charge that waits");

@@ -76,21 +76,19 @@ class OverdueRunTest {
   }
 
   private WorkflowType<String, String> type(Scenario scenario) {
-    return RacingCluster.type(
-        (context, input) -> {
-          String result =
-              scenario.inSaga()
-                  ? context.saga(
-                      saga -> {
-                        saga.compensateWith(() -> call(context, ledger, "refund"));
-                        return order(context, scenario.next());
-                      })
-                  : order(context, scenario.next());
-          if (scenario.next() == Next.CONTINUE_AS_NEW) {
-            return context.continueAsNew(input);
-          }
-          return result;
-        });
+    return RacingCluster.type((context, input) -> {
+      String result =
+          scenario.inSaga()
+              ? context.saga(saga -> {
+                saga.compensateWith(() -> call(context, ledger, "refund"));
+                return order(context, scenario.next());
+              })
+              : order(context, scenario.next());
+      if (scenario.next() == Next.CONTINUE_AS_NEW) {
+        return context.continueAsNew(input);
+      }
+      return result;
+    });
   }
 
   @ParameterizedTest
@@ -100,23 +98,19 @@ class OverdueRunTest {
         RacingCluster.type(
             "child",
             (context, input) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(
-                          () -> {
-                            context.sleep(Duration.ofMinutes(20));
-                            call(context, ledger, "release");
-                          });
-                      return context.receive("never", String.class);
-                    }));
+                context.saga(saga -> {
+                  saga.compensateWith(() -> {
+                    context.sleep(Duration.ofMinutes(20));
+                    call(context, ledger, "release");
+                  });
+                  return context.receive("never", String.class);
+                }));
     var parent =
-        RacingCluster.type(
-            (context, input) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, ledger, "refund"));
-                      return context.startChild(child, "c", input).result();
-                    }));
+        RacingCluster.type((context, input) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> call(context, ledger, "refund"));
+              return context.startChild(child, "c", input).result();
+            }));
     var cluster = new RacingCluster(parent, child);
     cluster.deployed.execute(
         new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
@@ -135,15 +129,13 @@ class OverdueRunTest {
   @Test
   void aSagaStepWhoseResultWasLostIsRepeatedAndCompensated() {
     var type =
-        RacingCluster.type(
-            (context, input) ->
-                context.saga(
-                    saga -> {
-                      context.sleep(Duration.ofSeconds(10));
-                      String receipt = call(context, ledger, "charge");
-                      saga.compensateWith(() -> call(context, ledger, "refund " + receipt));
-                      return call(context, ledger, "ship");
-                    }));
+        RacingCluster.type((context, input) ->
+            context.saga(saga -> {
+              context.sleep(Duration.ofSeconds(10));
+              String receipt = call(context, ledger, "charge");
+              saga.compensateWith(() -> call(context, ledger, "refund " + receipt));
+              return call(context, ledger, "ship");
+            }));
     var cluster = new RacingCluster(type);
     cluster.deployed.execute(
         new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));

@@ -53,12 +53,10 @@ class OwnersFaultsTest {
       run(seed, cluster.share().open());
       assertThat(cluster.world.calls())
           .as("seed %s", seed)
-          .allSatisfy(
-              call ->
-                  assertThat(
-                          eligibleMask >> Integer.parseInt(call.context().node().substring(1)) - 1
-                              & 1)
-                      .isOne());
+          .allSatisfy(call ->
+              assertThat(
+                      eligibleMask >> Integer.parseInt(call.context().node().substring(1)) - 1 & 1)
+                  .isOne());
       effectCount += cluster.world.calls().size();
     }
     assertThat(effectCount).isGreaterThan(RESTRICTED_TYPE_SEEDS);

@@ -570,11 +570,10 @@ class OwnersTest {
     assertThat(ids.stream().filter(id -> nodesThatCalled(cluster, id).contains("n3")))
         .hasSizeBetween(4, 16);
     assertThat(ids)
-        .allSatisfy(
-            id -> {
-              assertThat(nodesThatCalled(cluster, id)).as("each effect once").hasSize(3);
-              assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
-            });
+        .allSatisfy(id -> {
+          assertThat(nodesThatCalled(cluster, id)).as("each effect once").hasSize(3);
+          assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+        });
   }
 
   @Test

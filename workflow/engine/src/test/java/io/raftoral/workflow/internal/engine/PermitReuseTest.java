@@ -68,22 +68,21 @@ class PermitReuseTest extends Scenarios {
     maxConcurrentCalls = 0;
     keepCalling = true;
     WorkflowType<String, String> type =
-        type(
-            (context, callKind) -> {
-              var free = context.sideEffect("charge", Boolean.class, this::charge);
-              var effect =
-                  switch (callKind) {
-                    case "free" -> free;
-                    case "urgent" -> free.withLimit(QueueEntry.in(BANK).withPriority(1));
-                    case "key" -> free.withLimit(QueueEntry.in(BANK).withKey("account"));
-                    default -> free.withLimit(BANK);
-                  };
-              int callCount = 1;
-              while (effect.call()) {
-                callCount++;
-              }
-              return callCount + " calls";
-            });
+        type((context, callKind) -> {
+          var free = context.sideEffect("charge", Boolean.class, this::charge);
+          var effect =
+              switch (callKind) {
+                case "free" -> free;
+                case "urgent" -> free.withLimit(QueueEntry.in(BANK).withPriority(1));
+                case "key" -> free.withLimit(QueueEntry.in(BANK).withKey("account"));
+                default -> free.withLimit(BANK);
+              };
+          int callCount = 1;
+          while (effect.call()) {
+            callCount++;
+          }
+          return callCount + " calls";
+        });
     TestCluster testCluster = announced(everyNodeOwns, type);
     setLimits(testCluster, limits);
     return testCluster;

@@ -19,14 +19,13 @@ class PlannedRestartTest {
   private RestartPlan planWhileChargeWaits() {
     var child = type("child", (context, _) -> context.receive("go", String.class));
     cluster.run(
-        type(
-            (context, _) -> {
-              var _ = context.startChild(child, "c", "");
-              context.signal("c", "go", "");
-              return cluster.step(context, "reserve").call()
-                  + cluster.step(context, "charge").thenWait().call()
-                  + cluster.step(context, "ship").call();
-            }),
+        type((context, _) -> {
+          var _ = context.startChild(child, "c", "");
+          context.signal("c", "go", "");
+          return cluster.step(context, "reserve").call()
+              + cluster.step(context, "charge").thenWait().call()
+              + cluster.step(context, "ship").call();
+        }),
         child);
     return cluster.client.restartPlan("w", 0);
   }

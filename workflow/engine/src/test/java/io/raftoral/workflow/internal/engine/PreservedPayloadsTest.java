@@ -247,11 +247,10 @@ class PreservedPayloadsTest {
     cluster.start("earlier", "''");
     cluster.signal("earlier", "open", "''");
     cluster.startAll("''");
-    IDS.forEach(
-        id ->
-            cluster.execute(
-                new Request.Signal(id, cluster.nextRequestId(), "order", json(WITH_COUPON), false)
-                    .strictly()));
+    IDS.forEach(id ->
+        cluster.execute(
+            new Request.Signal(id, cluster.nextRequestId(), "order", json(WITH_COUPON), false)
+                .strictly()));
     cluster.deploy(older);
     cluster.signalAll("open", "''");
     cluster.deploy(newer);

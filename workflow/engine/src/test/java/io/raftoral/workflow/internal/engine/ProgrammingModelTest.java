@@ -60,11 +60,10 @@ class ProgrammingModelTest extends Scenarios {
             context.receive("never", String.class);
             return "no";
           } catch (WorkflowCancelledException cancelled) {
-            return context.shielded(
-                () -> {
-                  context.sleep(Duration.ofSeconds(1));
-                  return cancelled.getMessage() + context.receive("after", String.class);
-                });
+            return context.shielded(() -> {
+              context.sleep(Duration.ofSeconds(1));
+              return cancelled.getMessage() + context.receive("after", String.class);
+            });
           }
         },
         "not wanted!",
@@ -76,18 +75,17 @@ class ProgrammingModelTest extends Scenarios {
   @Test
   void cancellationInterruptsAnEffectInFlight() {
     TestCluster testCluster =
-        started(
-            (context, input) ->
-                context
-                    .sideEffect(
-                        "e",
-                        String.class,
-                        effect -> {
-                          cluster.get().world.block();
-                          cluster.get().world.call(effect);
-                          return "done";
-                        })
-                    .call());
+        started((context, input) ->
+            context
+                .sideEffect(
+                    "e",
+                    String.class,
+                    effect -> {
+                      cluster.get().world.block();
+                      cluster.get().world.call(effect);
+                      return "done";
+                    })
+                .call());
     cancel(false).accept(testCluster);
     assertThat(testCluster.world.interruptions()).isEqualTo(1);
     assertThat(testCluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
@@ -98,9 +96,8 @@ class ProgrammingModelTest extends Scenarios {
   @Test
   void cancellationReachesEveryBranchAndEndsTheRun() {
     TestCluster testCluster =
-        started(
-            (context, input) ->
-                context.all(List.of(waitsFor(context, "a"), waitsFor(context, "b"))).toString());
+        started((context, input) ->
+            context.all(List.of(waitsFor(context, "a"), waitsFor(context, "b"))).toString());
     cancel(false).accept(testCluster);
     for (int node = 1; node <= 3; node++) {
       assertThat(testCluster.describe(node, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
@@ -111,14 +108,13 @@ class ProgrammingModelTest extends Scenarios {
   @Test
   void terminationEndsARunWithoutItsCode() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              try {
-                return context.receive("never", String.class);
-              } finally {
-                context.replicated("cleaned", String.class, "").set("x");
-              }
-            });
+        started((context, input) -> {
+          try {
+            return context.receive("never", String.class);
+          } finally {
+            context.replicated("cleaned", String.class, "").set("x");
+          }
+        });
     cancel(true).accept(testCluster);
     for (int node = 1; node <= 3; node++) {
       assertThat(testCluster.describe(node, "w").summary().status())
@@ -133,17 +129,16 @@ class ProgrammingModelTest extends Scenarios {
   void aRunThatIsTerminatedBeforeItsThreadHasBegunHasNoEffect() {
     TestCluster testCluster =
         three(
-            type(
-                (context, input) ->
-                    context
-                        .sideEffect(
-                            "e",
-                            String.class,
-                            effect -> {
-                              cluster.get().world.call(effect);
-                              return "done";
-                            })
-                        .call()));
+            type((context, input) ->
+                context
+                    .sideEffect(
+                        "e",
+                        String.class,
+                        effect -> {
+                          cluster.get().world.call(effect);
+                          return "done";
+                        })
+                    .call()));
     testCluster.submit("w", "w", "\"in\"");
     cancel(true).accept(testCluster);
     assertThat(testCluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
@@ -176,19 +171,17 @@ class ProgrammingModelTest extends Scenarios {
         (context, input) -> {
           ReplicatedVar<String> log = context.replicated("log", String.class, "");
           try {
-            return context.saga(
-                saga -> {
-                  saga.compensateWith(() -> log.update(before -> before + "-hotel"));
-                  log.update(before -> before + "hotel");
-                  context.receive("a", String.class);
-                  saga.compensateWith(
-                      () -> {
-                        context.sleep(Duration.ofSeconds(1));
-                        log.update(before -> before + "-flight");
-                      });
-                  log.update(before -> before + "+flight");
-                  throw new IllegalStateException("no car");
-                });
+            return context.saga(saga -> {
+              saga.compensateWith(() -> log.update(before -> before + "-hotel"));
+              log.update(before -> before + "hotel");
+              context.receive("a", String.class);
+              saga.compensateWith(() -> {
+                context.sleep(Duration.ofSeconds(1));
+                log.update(before -> before + "-flight");
+              });
+              log.update(before -> before + "+flight");
+              throw new IllegalStateException("no car");
+            });
           } catch (IllegalStateException failed) {
             return log.get();
           }
@@ -238,16 +231,15 @@ class ProgrammingModelTest extends Scenarios {
   void resultsOfManyFinishedChildrenAreBatchedIntoFewLogEntries() {
     int childCount = 300;
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              List<ChildWorkflow<String>> children = new ArrayList<>();
-              for (int i = 0; i < childCount; i++) {
-                children.add(context.startChild(CHILD, "w-" + i, "c"));
-              }
-              context.receive("go", String.class);
-              return String.valueOf(
-                  children.stream().map(ChildWorkflow::result).filter("c"::equals).count());
-            });
+        started((context, input) -> {
+          List<ChildWorkflow<String>> children = new ArrayList<>();
+          for (int i = 0; i < childCount; i++) {
+            children.add(context.startChild(CHILD, "w-" + i, "c"));
+          }
+          context.receive("go", String.class);
+          return String.valueOf(
+              children.stream().map(ChildWorkflow::result).filter("c"::equals).count());
+        });
     long before = testCluster.engine(1).applied().index();
     signal("go", "r", "x").accept(testCluster);
     assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"" + childCount + "\"");
@@ -258,13 +250,12 @@ class ProgrammingModelTest extends Scenarios {
   @Test
   void anOpenChildFollowsItsParentClosePolicy() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              context.startChild(CHILD, "t", "wait", ParentClosePolicy.TERMINATE);
-              context.startChild(CHILD, "c", "wait", ParentClosePolicy.REQUEST_CANCEL);
-              context.startChild(CHILD, "a", "wait", ParentClosePolicy.ABANDON);
-              return "";
-            });
+        started((context, input) -> {
+          context.startChild(CHILD, "t", "wait", ParentClosePolicy.TERMINATE);
+          context.startChild(CHILD, "c", "wait", ParentClosePolicy.REQUEST_CANCEL);
+          context.startChild(CHILD, "a", "wait", ParentClosePolicy.ABANDON);
+          return "";
+        });
     testCluster.settle();
     assertThat(testCluster.describe(2, "t").summary().status()).isEqualTo(RunStatus.TERMINATED);
     assertThat(testCluster.describe(2, "c").summary().status()).isEqualTo(RunStatus.CANCELLED);
@@ -303,18 +294,16 @@ class ProgrammingModelTest extends Scenarios {
   @Test
   void aRunAlreadyPastANewMarkerKeepsTheOldPath() {
     WorkflowType<String, String> old =
-        type(
-            (context, input) -> {
-              context.replicated("a", String.class, "").set("old");
-              return context.receive("s", String.class);
-            });
+        type((context, input) -> {
+          context.replicated("a", String.class, "").set("old");
+          return context.receive("s", String.class);
+        });
     WorkflowType<String, String> changed =
-        type(
-            (context, input) -> {
-              int version = context.version("v", 1);
-              context.replicated("a", String.class, "").set(version == 0 ? "old" : "new");
-              return context.receive("s", String.class) + version;
-            });
+        type((context, input) -> {
+          int version = context.version("v", 1);
+          context.replicated("a", String.class, "").set(version == 0 ? "old" : "new");
+          return context.receive("s", String.class) + version;
+        });
     TestCluster testCluster = three(old);
     testCluster.submit("w", "w", "\"in\"");
     testCluster.settle();
@@ -344,13 +333,12 @@ class ProgrammingModelTest extends Scenarios {
   @Test
   void aSleepOverrunsByAtMostTenPercentAfterALeaderWhoseClockWasAhead() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              context.now();
-              context.receive("a", String.class);
-              context.sleep(Duration.ofSeconds(10));
-              return "slept";
-            });
+        started((context, input) -> {
+          context.now();
+          context.receive("a", String.class);
+          context.sleep(Duration.ofSeconds(10));
+          return "slept";
+        });
     testCluster.runtime.jump(3_600_000);
     testCluster.submit("w", "other", "\"in\"");
     testCluster.settle();
@@ -420,15 +408,14 @@ class ProgrammingModelTest extends Scenarios {
     for (Trouble trouble : Trouble.values()) {
       List<String> drawn = new CopyOnWriteArrayList<>();
       TestCluster testCluster =
-          started(
-              (context, input) -> {
-                long first = context.random().nextLong();
-                drawn.add(first + " ");
-                context.receive("a", String.class);
-                String both = first + " " + context.random().nextLong();
-                drawn.add(both);
-                return both;
-              });
+          started((context, input) -> {
+            long first = context.random().nextLong();
+            drawn.add(first + " ");
+            context.receive("a", String.class);
+            String both = first + " " + context.random().nextLong();
+            drawn.add(both);
+            return both;
+          });
       make(trouble, testCluster);
       signal("a", "r", "x").accept(testCluster);
       testCluster.advance(1_000);
@@ -456,18 +443,17 @@ class ProgrammingModelTest extends Scenarios {
                         .withMaxJournal(20)
                         .withMaxOpenRuns(1000)
                         .withMaxOutstandingStarts(1000)),
-            type(
-                (context, input) -> {
-                  Callable<String> assigns =
-                      () -> {
-                        ReplicatedVar<Integer> own = context.replicated("n", Integer.class, 0);
-                        for (int i = 0; i < 15; i++) {
-                          own.set(i);
-                        }
-                        return "";
-                      };
-                  return context.all(List.of(assigns, assigns)).toString();
-                }));
+            type((context, input) -> {
+              Callable<String> assigns =
+                  () -> {
+                    ReplicatedVar<Integer> own = context.replicated("n", Integer.class, 0);
+                    for (int i = 0; i < 15; i++) {
+                      own.set(i);
+                    }
+                    return "";
+                  };
+              return context.all(List.of(assigns, assigns)).toString();
+            }));
     testCluster.elect(1);
     testCluster.settle();
     testCluster.submit("w", "w", "\"in\"");

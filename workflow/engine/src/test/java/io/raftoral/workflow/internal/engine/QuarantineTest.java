@@ -195,13 +195,8 @@ class QuarantineTest {
   private void execute(Request.Command request) {
     assertThat(
             nodes()
-                .anyMatch(
-                    node ->
-                        !cluster
-                            .engine(node)
-                            .requests()
-                            .execute(request)
-                            .isCompletedExceptionally()))
+                .anyMatch(node ->
+                    !cluster.engine(node).requests().execute(request).isCompletedExceptionally()))
         .isTrue();
   }
 
@@ -269,9 +264,8 @@ class QuarantineTest {
     assertThat(crashes).isBetween(3, 9);
     assertThat(problems("poison"))
         .isNotEmpty()
-        .allMatch(
-            problem ->
-                problem.contains("quarantined") && problem.contains("workflow retry poison"));
+        .allMatch(problem ->
+            problem.contains("quarantined") && problem.contains("workflow retry poison"));
     assertThat(quarantinedRunCount()).isEqualTo(problems("poison").size());
     serviceIsUp = true;
     supervise(5_000);

@@ -148,12 +148,11 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
         RacingCluster.type(
             "parent", (context, _) -> context.startChild(child, "child", "").result());
     WorkflowType<String, String> root =
-        RacingCluster.type(
-            (context, _) -> {
-              context.startChild(parent, "parent", "", QueueEntry.in(QUEUE));
-              context.sleep(Duration.ofSeconds(1));
-              return "";
-            });
+        RacingCluster.type((context, _) -> {
+          context.startChild(parent, "parent", "", QueueEntry.in(QUEUE));
+          context.sleep(Duration.ofSeconds(1));
+          return "";
+        });
     TestCluster cluster =
         TestCluster.unopened(1, config -> config.withRetentionMs(2_000), root, parent, child, idle);
 

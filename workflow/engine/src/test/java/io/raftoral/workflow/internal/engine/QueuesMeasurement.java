@@ -157,13 +157,12 @@ public final class QueuesMeasurement {
           engine
               .requests()
               .execute(start)
-              .whenComplete(
-                  (started, failed) -> {
-                    if (failed != null) {
-                      System.out.println(failed);
-                    }
-                    capacity.release();
-                  });
+              .whenComplete((started, failed) -> {
+                if (failed != null) {
+                  System.out.println(failed);
+                }
+                capacity.release();
+              });
     }
     capacity.acquire(MAX_PENDING_STARTS);
   }

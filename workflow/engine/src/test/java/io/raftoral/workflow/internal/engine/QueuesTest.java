@@ -45,25 +45,23 @@ class QueuesTest extends Scenarios {
     startedIds.clear();
     TestCluster testCluster =
         three(
-            type(
-                (context, input) -> {
-                  context
-                      .sideEffect(
-                          "begin", Boolean.class, effect -> startedIds.add(context.workflowId()))
-                      .call();
-                  if (input.equals("limited")) {
-                    return context
-                        .sideEffect("call", String.class, _ -> input)
-                        .withLimit(QueueEntry.in("bank"))
-                        .call();
-                  }
-                  if (input.equals("wait")) {
-                    return context.receive("go", String.class);
-                  }
-                  context.sleep(
-                      input.startsWith("PT") ? Duration.parse(input) : Duration.ofSeconds(1));
-                  return input.equals("again") ? context.continueAsNew("in") : input;
-                }));
+            type((context, input) -> {
+              context
+                  .sideEffect(
+                      "begin", Boolean.class, effect -> startedIds.add(context.workflowId()))
+                  .call();
+              if (input.equals("limited")) {
+                return context
+                    .sideEffect("call", String.class, _ -> input)
+                    .withLimit(QueueEntry.in("bank"))
+                    .call();
+              }
+              if (input.equals("wait")) {
+                return context.receive("go", String.class);
+              }
+              context.sleep(input.startsWith("PT") ? Duration.parse(input) : Duration.ofSeconds(1));
+              return input.equals("again") ? context.continueAsNew("in") : input;
+            }));
     testCluster.announceAll();
     return testCluster;
   }
@@ -118,12 +116,11 @@ class QueuesTest extends Scenarios {
       TestCluster testCluster, List<String> ids, Function<String, QueueEntry> entry) {
     List<CompletableFuture<Answer>> answers =
         ids.stream()
-            .map(
-                id ->
-                    testCluster
-                        .engine(testCluster.leader())
-                        .requests()
-                        .execute(start(id, entry.apply(id), "in", Request.Start.NO_TIMEOUT)))
+            .map(id ->
+                testCluster
+                    .engine(testCluster.leader())
+                    .requests()
+                    .execute(start(id, entry.apply(id), "in", Request.Start.NO_TIMEOUT)))
             .toList();
     testCluster.settle();
     assertThat(answers).allSatisfy(answer -> assertThat(answer).isCompleted());
@@ -175,12 +172,11 @@ class QueuesTest extends Scenarios {
         assertThat(status(testCluster, id)).isEqualTo(RunStatus.COMPLETED);
       }
       assertThat(queue(testCluster))
-          .satisfies(
-              queue -> {
-                assertThat(queue.waiting() + queue.running()).isZero();
-                assertThat(queue.begun()).isEqualTo(7);
-                assertThat(queue.oldest()).isNull();
-              });
+          .satisfies(queue -> {
+            assertThat(queue.waiting() + queue.running()).isZero();
+            assertThat(queue.begun()).isEqualTo(7);
+            assertThat(queue.oldest()).isNull();
+          });
       assertReplicasAgree(testCluster);
     }
   }

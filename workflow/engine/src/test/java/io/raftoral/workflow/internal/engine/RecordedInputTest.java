@@ -136,14 +136,13 @@ class RecordedInputTest {
   @Test
   void inputIsCapturedBeforeTheEffectRuns() {
     WorkflowType<String, String> mutating =
-        RacingCluster.type(
-            (context, _) -> {
-              List<String> values = new ArrayList<>(List.of("a", "b"));
-              return context
-                  .sideEffect("take", String.class, _ -> values.removeFirst())
-                  .withRecordedInput(values)
-                  .call();
-            });
+        RacingCluster.type((context, _) -> {
+          List<String> values = new ArrayList<>(List.of("a", "b"));
+          return context
+              .sideEffect("take", String.class, _ -> values.removeFirst())
+              .withRecordedInput(values)
+              .call();
+        });
     assertThat(inputs(TestCluster.unopened(3, config -> config, mutating).open(), "w", "x"))
         .containsExactly("[\"a\",\"b\"]");
     assertThat(inputs("once")).containsExactly("\"x\"");

@@ -168,11 +168,10 @@ final class RefactoringScenario {
 
   void assertFinishes(List<String> expectedCalls) {
     List<String> calls = finish();
-    ids.forEach(
-        id ->
-            assertThat(cluster.describe(id).result())
-                .as("%s %s", id, cluster.problems(id))
-                .isEqualTo("\"done\""));
+    ids.forEach(id ->
+        assertThat(cluster.describe(id).result())
+            .as("%s %s", id, cluster.problems(id))
+            .isEqualTo("\"done\""));
     assertThat(calls).isEqualTo(expectedCalls);
   }
 }

@@ -164,10 +164,9 @@ class ReplayGateTest {
     assertThat(isReady(3)).isFalse();
     assertThat(cluster.engine(3).healthChecks().problems())
         .singleElement()
-        .satisfies(
-            problem ->
-                assertThat(problem.message())
-                    .contains("18 runs", "order-0", "debit", "accept-build n3"));
+        .satisfies(problem ->
+            assertThat(problem.message())
+                .contains("18 runs", "order-0", "debit", "accept-build n3"));
     assertNewOrdersComplete();
     assertThat(executingBuilds).containsOnly("old");
     assertThat(cluster.engine(3).status().share()).isZero();
@@ -471,10 +470,8 @@ class ReplayGateTest {
         Stream.concat(
                 Stream.of(old),
                 IntStream.range(1, 200)
-                    .mapToObj(
-                        i ->
-                            WorkflowType.of(
-                                "idle-" + i, 1, String.class, String.class, old.code())))
+                    .mapToObj(i ->
+                        WorkflowType.of("idle-" + i, 1, String.class, String.class, old.code())))
             .toArray(WorkflowType<?, ?>[]::new);
 
     restartWith(3, ReplayCheck.ENFORCE, types);

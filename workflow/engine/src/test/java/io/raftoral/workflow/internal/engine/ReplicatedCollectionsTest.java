@@ -100,33 +100,31 @@ class ReplicatedCollectionsTest {
   @Test
   void callbacksSeeEarlierChangesAndAnExceptionKeepsThem() {
     var type =
-        RacingCluster.type(
-            (context, _) -> {
-              List<Integer> list = newList("list");
-              list.removeIf(item -> Collections.frequency(list, item) > 1);
-              try {
-                list.replaceAll(item -> 28 / (item - 1));
-                return "no exception";
-              } catch (ArithmeticException _) {
-                return recorded(context, "list").toString();
-              }
-            });
+        RacingCluster.type((context, _) -> {
+          List<Integer> list = newList("list");
+          list.removeIf(item -> Collections.frequency(list, item) > 1);
+          try {
+            list.replaceAll(item -> 28 / (item - 1));
+            return "no exception";
+          } catch (ArithmeticException _) {
+            return recorded(context, "list").toString();
+          }
+        });
     RacingCluster.running(type).assertResult("[7, 4, 28, 1, 6, 3, 4]");
   }
 
   @Test
   void stepsHandlersAndClientsSeeTheProgressOfACallbackThatYields() {
     var type =
-        RacingCluster.type(
-            (context, _) -> {
-              List<Integer> list = newList("list");
-              context.onSignal("set", String.class, _ -> list.set(0, 99));
-              var first = context.sideEffect("first", Integer.class, _ -> list.getFirst());
-              list.replaceAll(item -> item == 8 ? first.call() : -item);
-              list.replaceAll(
-                  item -> item == -1 ? context.receive("go", String.class).length() : -item);
-              return list.toString();
-            });
+        RacingCluster.type((context, _) -> {
+          List<Integer> list = newList("list");
+          context.onSignal("set", String.class, _ -> list.set(0, 99));
+          var first = context.sideEffect("first", Integer.class, _ -> list.getFirst());
+          list.replaceAll(item -> item == 8 ? first.call() : -item);
+          list.replaceAll(
+              item -> item == -1 ? context.receive("go", String.class).length() : -item);
+          return list.toString();
+        });
     RacingCluster cluster = RacingCluster.running(type);
     cluster.nodes.advance(100);
     assertThat(cluster.nodes.variables(2, "w")).containsEntry("list", "[5,2,5,2,-1,-6,-3,-4]");
@@ -140,18 +138,17 @@ class ReplicatedCollectionsTest {
   void aCollectionThatKeepsGrowingWarnsOnceWithTheRemedy() {
     RacingCluster cluster =
         RacingCluster.running(
-            RacingCluster.type(
-                (context, _) -> {
-                  List<String> list = new ReplicatedList<>("list");
-                  Map<Integer, String> map = new ReplicatedMap<>("map");
-                  Map<Integer, String> small = new ReplicatedMap<>("small");
-                  for (int i = 0; i < 150; i++) {
-                    list.add("x".repeat(400));
-                    map.put(i, list.getLast());
-                    small.put(i % 10, list.getLast());
-                  }
-                  return context.receive("go", String.class) + map.size() / small.size();
-                }));
+            RacingCluster.type((context, _) -> {
+              List<String> list = new ReplicatedList<>("list");
+              Map<Integer, String> map = new ReplicatedMap<>("map");
+              Map<Integer, String> small = new ReplicatedMap<>("small");
+              for (int i = 0; i < 150; i++) {
+                list.add("x".repeat(400));
+                map.put(i, list.getLast());
+                small.put(i % 10, list.getLast());
+              }
+              return context.receive("go", String.class) + map.size() / small.size();
+            }));
     Scenarios.make(Scenarios.Trouble.LEADER_CRASHES, cluster.nodes);
     cluster.signal("go", "");
     cluster.assertResult("15");

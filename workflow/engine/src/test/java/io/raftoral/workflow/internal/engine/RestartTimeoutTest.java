@@ -29,14 +29,13 @@ class RestartTimeoutTest extends QueueScenarios {
   private TestCluster open() {
     TestCluster testCluster =
         three(
-            type(
-                (context, input) -> {
-                  if (input.equals("continue")) {
-                    context.sleep(Duration.ofMinutes(4));
-                    return context.continueAsNew("wait");
-                  }
-                  return context.receive("never", String.class);
-                }));
+            type((context, input) -> {
+              if (input.equals("continue")) {
+                context.sleep(Duration.ofMinutes(4));
+                return context.continueAsNew("wait");
+              }
+              return context.receive("never", String.class);
+            }));
     putQueue(testCluster, "q", QueueLimits.atMost(1));
     return testCluster;
   }

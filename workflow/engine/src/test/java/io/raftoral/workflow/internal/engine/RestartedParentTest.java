@@ -57,12 +57,11 @@ class RestartedParentTest {
 
   @Test
   void aRunThatHasReusedAChildsIdIsNotTakenForTheChild() {
-    run(
-        (context, _) -> {
-          var own = context.startChild(child, "c", "own");
-          cluster.step(context, "charge").call();
-          return own.result();
-        });
+    run((context, _) -> {
+      var own = context.startChild(child, "c", "own");
+      cluster.step(context, "charge").call();
+      return own.result();
+    });
     reuse("c", "child", "stranger");
     cluster.client.retryStep("w", "");
 
@@ -71,13 +70,12 @@ class RestartedParentTest {
 
   @Test
   void aRunThatHasReusedAChildsIdGetsNoMessageForTheChild() {
-    run(
-        (context, _) -> {
-          var own = context.startChild(child, "c", "own");
-          cluster.step(context, "charge").call();
-          own.cancel("no longer needed");
-          return "";
-        });
+    run((context, _) -> {
+      var own = context.startChild(child, "c", "own");
+      cluster.step(context, "charge").call();
+      own.cancel("no longer needed");
+      return "";
+    });
     reuse("c", "child", "loop");
     cluster.client.retryStep("w", "");
     cluster.racing.finish();
@@ -87,12 +85,11 @@ class RestartedParentTest {
 
   @Test
   void aRunThatHasReusedAChildsIdDoesNotHideItsCancellation() {
-    run(
-        (context, _) -> {
-          var own = context.startChild(child, "c", "loop");
-          cluster.step(context, "charge").call();
-          return own.result();
-        });
+    run((context, _) -> {
+      var own = context.startChild(child, "c", "loop");
+      cluster.step(context, "charge").call();
+      return own.result();
+    });
     reuse("c", "child", "stranger");
 
     assertThatThrownBy(() -> cluster.client.retryStep("w", ""))
@@ -101,11 +98,10 @@ class RestartedParentTest {
 
   @Test
   void aChildOfAnEarlierLineageIsNotTakenOver() {
-    run(
-        (context, input) ->
-            input.isEmpty()
-                ? context.startChild(child, "c", "earlier").result()
-                : context.receive("go", String.class) + context.child("c", String.class).result());
+    run((context, input) ->
+        input.isEmpty()
+            ? context.startChild(child, "c", "earlier").result()
+            : context.receive("go", String.class) + context.child("c", String.class).result());
     reuse("w", "w", "second");
     cluster.client.restart("w", 0);
     signal("w", "go", "");
@@ -117,11 +113,10 @@ class RestartedParentTest {
   @ParameterizedTest
   @CsvSource({"1, 1", "1, 3", "2, 1"})
   void aChildThatContinuesAsNewAfterTheRestartIsAdopted(int restarts, int continuations) {
-    run(
-        (context, _) -> {
-          context.receive("go", String.class);
-          return context.startChild(child, "c", "loop").result();
-        });
+    run((context, _) -> {
+      context.receive("go", String.class);
+      return context.startChild(child, "c", "loop").result();
+    });
     signal("w", "go", "");
     for (int i = 0; i < restarts; i++) {
       cluster.client.restart("w", 0, LaterSignals.DROP, "restart" + i);
@@ -139,11 +134,10 @@ class RestartedParentTest {
   @ParameterizedTest
   @CsvSource({"2, 0", "2, 1", "3, 0", "3, 1", "3, 2"})
   void aChildIsAdoptedAlthoughTheRunsBetweenTheRestartsAreDeleted(int restarts, int startedAfter) {
-    run(
-        (context, _) -> {
-          context.receive("go", String.class);
-          return context.startChild(child, "c", "loop").result();
-        });
+    run((context, _) -> {
+      context.receive("go", String.class);
+      return context.startChild(child, "c", "loop").result();
+    });
     List<Long> restarted = new ArrayList<>();
     for (int i = 0; i < restarts; i++) {
       if (i == startedAfter) {
@@ -164,14 +158,12 @@ class RestartedParentTest {
 
   /** Publishes a token, and returns the response once it is told to. */
   private long runUntilAnswered() {
-    run(
-        (context, _) -> {
-          var reply = context.completion("reply", String.class);
-          String token = reply.token();
-          context.sideEffect("publish", Boolean.class, _ -> tokens.add(token)).call();
-          return reply.await(Duration.ofDays(1)).orElse("late")
-              + context.receive("go", String.class);
-        });
+    run((context, _) -> {
+      var reply = context.completion("reply", String.class);
+      String token = reply.token();
+      context.sideEffect("publish", Boolean.class, _ -> tokens.add(token)).call();
+      return reply.await(Duration.ofDays(1)).orElse("late") + context.receive("go", String.class);
+    });
     long wait = cluster.client.history("w", "", 100).entries().getLast().position();
     cluster.client.complete(tokens.getFirst(), "yes");
     cluster.racing.finish();

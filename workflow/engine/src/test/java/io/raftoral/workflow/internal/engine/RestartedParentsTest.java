@@ -84,12 +84,11 @@ class RestartedParentsTest {
   @Test
   void aRestartedParentDoesNotReplaceAnUnrelatedRunWithItsChildsId() {
     TestCluster cluster =
-        started(
-            (context, input) -> {
-              context.receive("on", String.class);
-              context.startChild(CHILD, "x", "x");
-              return "";
-            });
+        started((context, input) -> {
+          context.receive("on", String.class);
+          context.startChild(CHILD, "x", "x");
+          return "";
+        });
     submit(cluster, "child", "x", "\"y\"");
     String before = result(cluster, "x");
     submit(cluster, "w", "w", "\"in\"");
@@ -165,9 +164,8 @@ class RestartedParentsTest {
   @Test
   void childResultsArriveAfterTheOriginalParentsRetentionExpires() {
     TestCluster cluster =
-        started(
-            (context, input) ->
-                context.startChild(CHILD, context.randomUuid().toString(), "nap").result());
+        started((context, input) ->
+            context.startChild(CHILD, context.randomUuid().toString(), "nap").result());
     submit(cluster, "w", "w", "\"in\"");
     cluster.advance(RETENTION_MS * 9 / 10);
     restart(cluster, 0, "again");

@@ -93,11 +93,10 @@ class RetryAfterDeploymentTest {
           try {
             return !inSaga
                 ? RacingCluster.call(context, new ArrayList<>(), "fail")
-                : context.<String, RuntimeException>saga(
-                    saga -> {
-                      saga.compensateWith(() -> call(context, "refund"));
-                      throw new IllegalStateException("suspicious");
-                    });
+                : context.<String, RuntimeException>saga(saga -> {
+                  saga.compensateWith(() -> call(context, "refund"));
+                  throw new IllegalStateException("suspicious");
+                });
           } catch (RuntimeException _) {
             return (inSaga ? "" : call(context, "refund")) + call(context, "charge");
           }

@@ -36,12 +36,11 @@ class RunCodecTest {
   private static final OldRules FORMAT_7 = OldRules.EDITION_2.inFormat(7);
 
   private static final WorkflowType<String, String> PAYING =
-      RacingCluster.type(
-          (context, _) -> {
-            Payment payment = context.receive("pay", Payment.class);
-            RacingCluster.call(context, new ArrayList<>(), "charge");
-            return payment + context.receive("go", String.class);
-          });
+      RacingCluster.type((context, _) -> {
+        Payment payment = context.receive("pay", Payment.class);
+        RacingCluster.call(context, new ArrayList<>(), "charge");
+        return payment + context.receive("go", String.class);
+      });
 
   private static void pay(RacingCluster cluster, String cents) {
     cluster.propose(
@@ -122,11 +121,10 @@ class RunCodecTest {
   void aStoredSignalWithAFractionBlocksItsRunUntilABuildCanReadIt() {
     Function<Class<?>, WorkflowType<String, String>> build =
         payment ->
-            RacingCluster.type(
-                (context, input) ->
-                    input.isEmpty()
-                        ? context.continueAsNew(context.receive("go", String.class))
-                        : "" + context.receive("pay", payment));
+            RacingCluster.type((context, input) ->
+                input.isEmpty()
+                    ? context.continueAsNew(context.receive("go", String.class))
+                    : "" + context.receive("pay", payment));
     RacingCluster cluster =
         RacingCluster.running(build.apply(Payment.class).withOldRules(FORMAT_7));
     // As validated by release 0.7.0.
@@ -187,31 +185,28 @@ class RunCodecTest {
   @Test
   void aMessageFromATransientFieldIsKept() {
     RacingCluster.running(
-            RacingCluster.type(
-                (context, _) -> {
-                  Err result =
-                      context
-                          .sideEffect(
-                              "check", Err.class, _ -> new Err(new Invalid(List.of("a", "b"))))
-                          .call();
-                  return String.valueOf(result.e().getMessage());
-                }))
+            RacingCluster.type((context, _) -> {
+              Err result =
+                  context
+                      .sideEffect("check", Err.class, _ -> new Err(new Invalid(List.of("a", "b"))))
+                      .call();
+              return String.valueOf(result.e().getMessage());
+            }))
         .assertResult("a, b");
   }
 
   @Test
   void anExceptionThatHasLostItsTransientFieldCanBeStoredAgain() {
     RacingCluster.running(
-            RacingCluster.type(
-                (context, _) -> {
-                  Rejected result =
-                      context
-                          .sideEffect(
-                              "check", Rejected.class, _ -> new Rejected(new Invalid(List.of("a"))))
-                          .call();
-                  context.replicated("last", Rejected.class, result).set(result);
-                  return result.e().getClass().getSimpleName();
-                }))
+            RacingCluster.type((context, _) -> {
+              Rejected result =
+                  context
+                      .sideEffect(
+                          "check", Rejected.class, _ -> new Rejected(new Invalid(List.of("a"))))
+                      .call();
+              context.replicated("last", Rejected.class, result).set(result);
+              return result.e().getClass().getSimpleName();
+            }))
         .assertResult("Invalid");
   }
 

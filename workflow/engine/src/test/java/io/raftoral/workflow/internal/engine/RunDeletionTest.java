@@ -18,18 +18,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RunDeletionTest extends QueueScenarios {
   private TestCluster open() {
     return three(
-        type(
-            (context, input) ->
-                switch (input) {
-                  case "parent" ->
-                      context.startChild(CHILD, "child", "done").result()
-                          + context.receive("go", String.class);
-                  case "continue" -> context.continueAsNew("wait");
-                  case "hand on" ->
-                      context.continueAsNew("wait", ContinueOptions.DEFAULT.withChildren());
-                  case "wait" -> context.receive("go", String.class);
-                  default -> input;
-                }),
+        type((context, input) ->
+            switch (input) {
+              case "parent" ->
+                  context.startChild(CHILD, "child", "done").result()
+                      + context.receive("go", String.class);
+              case "continue" -> context.continueAsNew("wait");
+              case "hand on" ->
+                  context.continueAsNew("wait", ContinueOptions.DEFAULT.withChildren());
+              case "wait" -> context.receive("go", String.class);
+              default -> input;
+            }),
         CHILD);
   }
 

@@ -161,12 +161,11 @@ class RunMemoryTest extends Scenarios {
 
   private void signalAll(TestCluster testCluster, String value) {
     ids()
-        .forEach(
-            id ->
-                assertAccepted(
-                    testCluster,
-                    new Request.Signal(
-                        id, "r" + nextRequestId++, "go", json('"' + value + '"'), false)));
+        .forEach(id ->
+            assertAccepted(
+                testCluster,
+                new Request.Signal(
+                    id, "r" + nextRequestId++, "go", json('"' + value + '"'), false)));
   }
 
   private static RunMemory.Usage usage(TestCluster testCluster, int node) {
@@ -200,10 +199,9 @@ class RunMemoryTest extends Scenarios {
     assertDrains(testCluster);
     assertThat(servedIds).containsExactlyInAnyOrderElementsOf(ids());
     ids()
-        .forEach(
-            id ->
-                assertThat(testCluster.describe(1, id).result())
-                    .isEqualTo("\"" + LARGE_VALUE.length() + "\""));
+        .forEach(id ->
+            assertThat(testCluster.describe(1, id).result())
+                .isEqualTo("\"" + LARGE_VALUE.length() + "\""));
   }
 
   @ParameterizedTest(name = "every node owns runs: {0}")

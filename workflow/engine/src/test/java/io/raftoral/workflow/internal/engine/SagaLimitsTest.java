@@ -77,13 +77,12 @@ class SagaLimitsTest {
   }
 
   private String charge(WorkflowContext context, Duration sleepDuration) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> call(context, "refund"));
-          call(context, "charge");
-          context.sleep(sleepDuration);
-          return "done";
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> call(context, "refund"));
+      call(context, "charge");
+      context.sleep(sleepDuration);
+      return "done";
+    });
   }
 
   @Test
@@ -185,13 +184,12 @@ class SagaLimitsTest {
   }
 
   private String endlessSaga(WorkflowContext context) {
-    return context.saga(
-        saga -> {
-          while (true) {
-            saga.compensateWith(() -> call(context, "refund"));
-            call(context, "charge");
-          }
-        });
+    return context.saga(saga -> {
+      while (true) {
+        saga.compensateWith(() -> call(context, "refund"));
+        call(context, "charge");
+      }
+    });
   }
 
   @Test
@@ -208,16 +206,14 @@ class SagaLimitsTest {
   void compensationAlsoHasAJournalLimit() {
     start(
         (context, input) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () -> {
-                        while (true) {
-                          call(context, "refund");
-                        }
-                      });
-                  return endlessSaga(context);
-                }),
+            context.saga(saga -> {
+              saga.compensateWith(() -> {
+                while (true) {
+                  call(context, "refund");
+                }
+              });
+              return endlessSaga(context);
+            }),
         HOUR);
     assertThat(calls()).hasSizeLessThan(200);
     assertRunEnded(RunStatus.FAILED, LimitExceededException.class);
@@ -229,25 +225,23 @@ class SagaLimitsTest {
         WorkflowType.<String, String>of("child", 1, String.class, String.class, (_, in) -> in);
     WorkflowCode<String, String> code =
         (context, in) ->
-            context.saga(
-                saga -> {
-                  saga.compensateWith(
-                      () ->
-                          context
-                              .sideEffect(
-                                  "refund",
-                                  String.class,
-                                  effect -> {
-                                    cluster.world.call(effect);
-                                    return "";
-                                  })
-                              .withTimeout(Duration.ofMinutes(1))
-                              .call());
-                  for (int i = 0; i < 200; i++) {
-                    var _ = context.startChild(child, "child-" + i, in);
-                  }
-                  return in;
-                });
+            context.saga(saga -> {
+              saga.compensateWith(() ->
+                  context
+                      .sideEffect(
+                          "refund",
+                          String.class,
+                          effect -> {
+                            cluster.world.call(effect);
+                            return "";
+                          })
+                      .withTimeout(Duration.ofMinutes(1))
+                      .call());
+              for (int i = 0; i < 200; i++) {
+                var _ = context.startChild(child, "child-" + i, in);
+              }
+              return in;
+            });
     start(HOUR, WorkflowType.of("w", 1, String.class, String.class, code), child);
     cluster.advance(5_000);
 

@@ -685,9 +685,8 @@ class ScheduleTest {
     }
     Schedule before = storedSchedule(cluster);
 
-    assertThatThrownBy(
-            () ->
-                change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 1_000 * MINUTE, 1_002 * MINUTE))
+    assertThatThrownBy(() ->
+            change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 1_000 * MINUTE, 1_002 * MINUTE))
         .isInstanceOf(LimitExceededException.class)
         .hasMessageContaining("started no run");
     assertThat(storedSchedule(cluster)).isEqualTo(before);

@@ -48,18 +48,17 @@ class SetValuesTest {
       shipment.parcels.add(parcel);
     }
     WorkflowType<String, String> type =
-        RacingCluster.type(
-            (context, _) -> {
-              Shipment loaded = context.sideEffect("load", Shipment.class, _ -> shipment).call();
-              int count = 0;
-              for (Parcel parcel : loaded.parcels) {
-                context.sideEffect("ship", Boolean.class, _ -> shipped.add(parcel.name)).call();
-                if (++count == 4) {
-                  context.receive("go", String.class);
-                }
-              }
-              return "done";
-            });
+        RacingCluster.type((context, _) -> {
+          Shipment loaded = context.sideEffect("load", Shipment.class, _ -> shipment).call();
+          int count = 0;
+          for (Parcel parcel : loaded.parcels) {
+            context.sideEffect("ship", Boolean.class, _ -> shipped.add(parcel.name)).call();
+            if (++count == 4) {
+              context.receive("go", String.class);
+            }
+          }
+          return "done";
+        });
     RacingCluster cluster = RacingCluster.running(type);
     cluster.deployed.deploy(type);
     cluster.signal("go", "");
@@ -95,21 +94,19 @@ class SetValuesTest {
       Function<String, T> create,
       Function<T, String> name,
       List<String> shipped) {
-    return RacingCluster.type(
-        (context, _) -> {
-          int count = 0;
-          for (T item :
-              context
-                  .sideEffect(
-                      "load", type, _ -> NAMES.stream().map(create).collect(Collectors.toSet()))
-                  .call()) {
-            context.sideEffect("ship", Boolean.class, _ -> shipped.add(name.apply(item))).call();
-            if (++count == 4) {
-              context.receive("go", String.class);
-            }
-          }
-          return "done";
-        });
+    return RacingCluster.type((context, _) -> {
+      int count = 0;
+      for (T item :
+          context
+              .sideEffect("load", type, _ -> NAMES.stream().map(create).collect(Collectors.toSet()))
+              .call()) {
+        context.sideEffect("ship", Boolean.class, _ -> shipped.add(name.apply(item))).call();
+        if (++count == 4) {
+          context.receive("go", String.class);
+        }
+      }
+      return "done";
+    });
   }
 
   sealed interface Booking {}

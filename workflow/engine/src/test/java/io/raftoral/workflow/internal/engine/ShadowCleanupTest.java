@@ -40,17 +40,16 @@ class ShadowCleanupTest extends Scenarios {
   }
 
   private String stepsAndWaits(WorkflowContext context) throws Exception {
-    return countThread(
-        () -> {
-          for (int step = 0; step < STEPS; step++) {
-            context
-                .sideEffect("step", String.class, _ -> "")
-                .withTimeout(Duration.ofMinutes(10))
-                .withNoOp(_ -> shadowedSteps.incrementAndGet())
-                .call();
-          }
-          return context.receive("never", String.class);
-        });
+    return countThread(() -> {
+      for (int step = 0; step < STEPS; step++) {
+        context
+            .sideEffect("step", String.class, _ -> "")
+            .withTimeout(Duration.ofMinutes(10))
+            .withNoOp(_ -> shadowedSteps.incrementAndGet())
+            .call();
+      }
+      return context.receive("never", String.class);
+    });
   }
 
   private TestCluster cluster(int lagMs, WorkflowType<?, ?>... types) {
@@ -115,19 +114,18 @@ class ShadowCleanupTest extends Scenarios {
         startWorkflow(
             lagMs,
             (context, _) ->
-                countThread(
-                    () ->
-                        context
-                            .sideEffect(
-                                "slow",
-                                String.class,
-                                _ -> {
-                                  while (true) {
-                                    cluster.get().runtime.block();
-                                  }
-                                })
-                            .withTimeout(Duration.ofMinutes(10))
-                            .call())));
+                countThread(() ->
+                    context
+                        .sideEffect(
+                            "slow",
+                            String.class,
+                            _ -> {
+                              while (true) {
+                                cluster.get().runtime.block();
+                              }
+                            })
+                        .withTimeout(Duration.ofMinutes(10))
+                        .call())));
 
     assertThat(threads).hasValue(0);
   }
@@ -216,11 +214,10 @@ class ShadowCleanupTest extends Scenarios {
         cluster(
             lagMs,
             child,
-            type(
-                (context, input) -> {
-                  var _ = context.startChild(child, "c", input);
-                  return context.receive("go", String.class);
-                }));
+            type((context, input) -> {
+              var _ = context.startChild(child, "c", input);
+              return context.receive("go", String.class);
+            }));
     testCluster.submit("w", "w", "\"in\"");
     testCluster.settle();
 

@@ -41,16 +41,15 @@ class SignalsTest extends Scenarios {
   @Test
   void anUnconsumedSignalStaysWhileManyLaterOnesAreReceived() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              StringBuilder seen = new StringBuilder();
-              for (int i = 0; i < 8; i++) {
-                seen.append(context.receive("often", String.class));
-              }
-              return seen
-                  + context.receive("early", String.class)
-                  + context.poll("early", String.class).orElse("-");
-            });
+        started((context, input) -> {
+          StringBuilder seen = new StringBuilder();
+          for (int i = 0; i < 8; i++) {
+            seen.append(context.receive("often", String.class));
+          }
+          return seen
+              + context.receive("early", String.class)
+              + context.poll("early", String.class).orElse("-");
+        });
     send(testCluster, "early", "e", "x", false);
     for (int i = 0; i < 8; i++) {
       send(testCluster, "often", "r" + i, "" + i, false);
@@ -61,14 +60,13 @@ class SignalsTest extends Scenarios {
   @Test
   void aContinuationSeesInheritedSignalsImmediately() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              if ("again".equals(input)) {
-                return context.poll("left", String.class).orElse("nothing");
-              }
-              context.receive("go", String.class);
-              return context.continueAsNew("again");
-            });
+        started((context, input) -> {
+          if ("again".equals(input)) {
+            return context.poll("left", String.class).orElse("nothing");
+          }
+          context.receive("go", String.class);
+          return context.continueAsNew("again");
+        });
     send(testCluster, "left", "r1", "over", false);
     send(testCluster, "go", "r2", "", false);
     assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"over\"");
@@ -217,10 +215,11 @@ class SignalsTest extends Scenarios {
   @Test
   void aDeclaredQueryIsAnsweredFromCommittedVariablesOfARunThatHasEndedToo() {
     WorkflowType<String, String> type =
-        type((context, input) -> {
-              context.replicated("n", Integer.class, 0).set(20);
-              return "";
-            })
+        type(
+                (context, input) -> {
+                  context.replicated("n", Integer.class, 0).set(20);
+                  return "";
+                })
             .withQuery(
                 "twice", Integer.class, (run, none) -> 2 * run.variable("n", Integer.class, 0))
             .withQuery(

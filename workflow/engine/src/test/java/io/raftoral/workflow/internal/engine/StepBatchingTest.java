@@ -39,24 +39,22 @@ class StepBatchingTest {
     assertThat(
             countProposalsOfOneRun(
                 startCluster(
-                    type(
-                        (context, input) ->
-                            context
-                                .sideEffect("e", String.class, effect -> "paid")
-                                .withTimeout(Duration.ofMinutes(10))
-                                .call()))))
+                    type((context, input) ->
+                        context
+                            .sideEffect("e", String.class, effect -> "paid")
+                            .withTimeout(Duration.ofMinutes(10))
+                            .call()))))
         .as("the outcome is batched with the run's completion")
         .isEqualTo(withoutEffect);
     int atMostOnce =
         countProposalsOfOneRun(
             startCluster(
-                type(
-                    (context, input) ->
-                        context
-                            .sideEffect("e", String.class, effect -> "paid")
-                            .withTimeout(Duration.ofMinutes(10))
-                            .withDelivery(Delivery.AT_MOST_ONCE)
-                            .call())));
+                type((context, input) ->
+                    context
+                        .sideEffect("e", String.class, effect -> "paid")
+                        .withTimeout(Duration.ofMinutes(10))
+                        .withDelivery(Delivery.AT_MOST_ONCE)
+                        .call())));
     assertThat(atMostOnce)
         .as("the intent and the outcome are proposed separately")
         .isEqualTo(withoutEffect + 2);
@@ -66,19 +64,18 @@ class StepBatchingTest {
   void anOutcomeWithoutANextStepIsProposedAfterAShortDelay() {
     TestCluster cluster =
         startCluster(
-            type(
-                (context, input) -> {
-                  String paid =
-                      context
-                          .sideEffect("e", String.class, effect -> "paid")
-                          .withTimeout(Duration.ofMinutes(10))
-                          .call();
-                  while (!paid.isEmpty()) {
-                    // Simulate a long computation that does not call the engine.
-                    currentCluster.get().runtime.block();
-                  }
-                  return paid;
-                }));
+            type((context, input) -> {
+              String paid =
+                  context
+                      .sideEffect("e", String.class, effect -> "paid")
+                      .withTimeout(Duration.ofMinutes(10))
+                      .call();
+              while (!paid.isEmpty()) {
+                // Simulate a long computation that does not call the engine.
+                currentCluster.get().runtime.block();
+              }
+              return paid;
+            }));
     cluster.submit("w", "w", "\"in\"");
     cluster.advance(10);
     assertThat(cluster.describe(2, "w").summary().checkpoints()).isEqualTo(1);
@@ -88,23 +85,22 @@ class StepBatchingTest {
   @ValueSource(booleans = {false, true})
   void fiveEffectsWithAssignmentsTakeSixCommands(boolean hasHandler) {
     WorkflowType<String, String> type =
-        type(
-            (context, input) -> {
-              ReplicatedVar<String> last = context.replicated("last", String.class, "");
-              ReplicatedVar<Integer> status = context.replicated("status", Integer.class, 0);
-              if (hasHandler) {
-                context.onSignal("note", String.class, last::set);
-              }
-              for (int step = 1; step <= 5; step++) {
-                last.set(
-                    context
-                        .sideEffect("e", String.class, _ -> "paid")
-                        .withTimeout(Duration.ofMinutes(10))
-                        .call());
-                status.set(step);
-              }
-              return input;
-            });
+        type((context, input) -> {
+          ReplicatedVar<String> last = context.replicated("last", String.class, "");
+          ReplicatedVar<Integer> status = context.replicated("status", Integer.class, 0);
+          if (hasHandler) {
+            context.onSignal("note", String.class, last::set);
+          }
+          for (int step = 1; step <= 5; step++) {
+            last.set(
+                context
+                    .sideEffect("e", String.class, _ -> "paid")
+                    .withTimeout(Duration.ofMinutes(10))
+                    .call());
+            status.set(step);
+          }
+          return input;
+        });
     TestCluster cluster = startCluster(type);
 
     cluster.advance(1_000);
@@ -116,16 +112,15 @@ class StepBatchingTest {
   void assignmentsBeforeALongComputationAreProposedAfterAShortDelay() {
     TestCluster cluster =
         startCluster(
-            type(
-                (context, input) -> {
-                  ReplicatedVar<Integer> status = context.replicated("status", Integer.class, 0);
-                  status.set(1);
-                  status.set(2);
-                  while (!input.isEmpty()) {
-                    currentCluster.get().runtime.block();
-                  }
-                  return input;
-                }));
+            type((context, input) -> {
+              ReplicatedVar<Integer> status = context.replicated("status", Integer.class, 0);
+              status.set(1);
+              status.set(2);
+              while (!input.isEmpty()) {
+                currentCluster.get().runtime.block();
+              }
+              return input;
+            }));
     cluster.submit("w", "w", "\"in\"");
     cluster.advance(10);
     assertThat(cluster.variables(2, "w")).containsEntry("status", "2");

@@ -136,11 +136,10 @@ class StepDefaultsTest {
         case "in a branch" -> Workflow.all(List.<Callable<String>>of(steps::byDefault)).getFirst();
         case "in cleanup" -> Workflow.shielded(steps::byDefault);
         default ->
-            Workflow.saga(
-                saga -> {
-                  saga.compensateWith(steps::byDefault);
-                  throw new IllegalArgumentException("rejected");
-                });
+            Workflow.saga(saga -> {
+              saga.compensateWith(steps::byDefault);
+              throw new IllegalArgumentException("rejected");
+            });
       };
     }
   }
@@ -232,18 +231,17 @@ class StepDefaultsTest {
   @Test
   void aPlainStepDeclaresBusinessFailuresWithoutAPolicy() {
     RacingCluster.running(
-            type(
-                (context, _) -> {
-                  try {
-                    return step(context)
-                        .withTimeout(SECOND)
-                        .notOn(List.of(IllegalStateException.class))
-                        .notOn(List.of(ArithmeticException.class))
-                        .call();
-                  } catch (SideEffectFailedException _) {
-                    return "declined";
-                  }
-                }))
+            type((context, _) -> {
+              try {
+                return step(context)
+                    .withTimeout(SECOND)
+                    .notOn(List.of(IllegalStateException.class))
+                    .notOn(List.of(ArithmeticException.class))
+                    .call();
+              } catch (SideEffectFailedException _) {
+                return "declined";
+              }
+            }))
         .assertResult("declined");
     assertThat(service.calls).hasSize(1);
   }
@@ -325,19 +323,21 @@ class StepDefaultsTest {
 
   private RacingCluster runAtMostOnce(OldRules rules, Verified<String> verdict) {
     return RacingCluster.running(
-        type((context, _) -> {
-              try {
-                return step(context)
-                    .withDelivery(Delivery.AT_MOST_ONCE)
-                    .withTimeout(SECOND)
-                    .notOn(List.of(IllegalArgumentException.class))
-                    .withRetry(RetryPolicy.NONE.notExecutedOn(List.of(ArithmeticException.class)))
-                    .withVerify(_ -> verdict)
-                    .call();
-              } catch (SideEffectFailedException failed) {
-                return failed.failureType();
-              }
-            })
+        type(
+                (context, _) -> {
+                  try {
+                    return step(context)
+                        .withDelivery(Delivery.AT_MOST_ONCE)
+                        .withTimeout(SECOND)
+                        .notOn(List.of(IllegalArgumentException.class))
+                        .withRetry(
+                            RetryPolicy.NONE.notExecutedOn(List.of(ArithmeticException.class)))
+                        .withVerify(_ -> verdict)
+                        .call();
+                  } catch (SideEffectFailedException failed) {
+                    return failed.failureType();
+                  }
+                })
             .withOldRules(rules));
   }
 
@@ -358,30 +358,27 @@ class StepDefaultsTest {
             String.class,
             String.class,
             (context, _) ->
-                Workflow.saga(
-                    saga -> {
-                      saga.compensateWith(() -> step(context).withTimeout(SECOND).call());
-                      context.sleep(Duration.ofDays(1));
-                      return "";
-                    }));
+                Workflow.saga(saga -> {
+                  saga.compensateWith(() -> step(context).withTimeout(SECOND).call());
+                  context.sleep(Duration.ofDays(1));
+                  return "";
+                }));
     RacingCluster cluster =
         RacingCluster.running(
-            type(
-                (context, input) -> {
-                  if (input.equals("next")) {
-                    return "done";
-                  }
-                  var _ =
-                      switch (parent) {
-                        case "shields" ->
-                            Workflow.shielded(() -> context.startChild(child, "c", ""));
-                        case "states TERMINATE" ->
-                            context.startChild(child, "c", "", ParentClosePolicy.TERMINATE);
-                        default -> context.startChild(child, "c", "");
-                      };
-                  context.sleep(SECOND);
-                  return parent.equals("continues") ? Workflow.continueAsNew("next") : "done";
-                }),
+            type((context, input) -> {
+              if (input.equals("next")) {
+                return "done";
+              }
+              var _ =
+                  switch (parent) {
+                    case "shields" -> Workflow.shielded(() -> context.startChild(child, "c", ""));
+                    case "states TERMINATE" ->
+                        context.startChild(child, "c", "", ParentClosePolicy.TERMINATE);
+                    default -> context.startChild(child, "c", "");
+                  };
+              context.sleep(SECOND);
+              return parent.equals("continues") ? Workflow.continueAsNew("next") : "done";
+            }),
             child);
 
     cluster.assertResult("done");

@@ -47,13 +47,12 @@ class StepResourcesTest {
     Duration hour = Duration.ofHours(1);
     RacingCluster run =
         RacingCluster.running(
-            RacingCluster.type(
-                (context, _) -> {
-                  for (int i = 0; i < 200; i++) {
-                    step(context).withHeartbeatTimeout(hour).withTimeout(hour).call();
-                  }
-                  return "done";
-                }));
+            RacingCluster.type((context, _) -> {
+              for (int i = 0; i < 200; i++) {
+                step(context).withHeartbeatTimeout(hour).withTimeout(hour).call();
+              }
+              return "done";
+            }));
 
     run.assertResult("done");
     assertThat(run.nodes.runtime.alarms()).isLessThan(100);
@@ -226,15 +225,14 @@ class StepResourcesTest {
               return context.sideEffect("ship", String.class, slow).call();
             });
     var parent =
-        RacingCluster.type(
-            (context, _) -> {
-              context.startChild(child, "c", "");
-              return context
-                  .sideEffect("charge", String.class, slow)
-                  .withTimeout(Duration.ofHours(1))
-                  .withFinishOnCancel()
-                  .call();
-            });
+        RacingCluster.type((context, _) -> {
+          context.startChild(child, "c", "");
+          return context
+              .sideEffect("charge", String.class, slow)
+              .withTimeout(Duration.ofHours(1))
+              .withFinishOnCancel()
+              .call();
+        });
     TestCluster nodes =
         TestCluster.unopened(
             1,

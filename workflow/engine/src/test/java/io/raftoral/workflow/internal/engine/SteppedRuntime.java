@@ -65,16 +65,15 @@ final class SteppedRuntime implements EngineRuntime {
             .name(name)
             // Awaitility replaces the default handler, and would fail a concurrent test.
             .uncaughtExceptionHandler((_, error) -> LOG.error("Thread {} failed", name, error))
-            .unstarted(
-                () -> {
-                  thread.resumeSignal.acquireUninterruptibly();
-                  try {
-                    body.run();
-                  } finally {
-                    thread.ended = true;
-                    yieldSignal.release();
-                  }
-                });
+            .unstarted(() -> {
+              thread.resumeSignal.acquireUninterruptibly();
+              try {
+                body.run();
+              } finally {
+                thread.ended = true;
+                yieldSignal.release();
+              }
+            });
     threads.put(thread.thread, thread);
     thread.thread.start();
     ready.add(thread);

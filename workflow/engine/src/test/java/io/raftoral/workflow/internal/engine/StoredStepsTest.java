@@ -233,15 +233,14 @@ class StoredStepsTest {
   }
 
   private WorkflowType<?, ?> plainPayment(UnaryOperator<Effect<String>> options) {
-    return Scenarios.type(
-        (context, _) -> {
-          context.receive("pay", String.class);
-          try {
-            return options.apply(context.sideEffect("charge", String.class, bank::charge)).call();
-          } catch (SideEffectFailedException _) {
-            return "declined";
-          }
-        });
+    return Scenarios.type((context, _) -> {
+      context.receive("pay", String.class);
+      try {
+        return options.apply(context.sideEffect("charge", String.class, bank::charge)).call();
+      } catch (SideEffectFailedException _) {
+        return "declined";
+      }
+    });
   }
 
   private WorkflowType<?, ?> payment(boolean annotated) {

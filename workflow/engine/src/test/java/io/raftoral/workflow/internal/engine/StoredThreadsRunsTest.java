@@ -120,24 +120,22 @@ class StoredThreadsRunsTest extends Scenarios {
   @Test
   void effectsOfBranchesRunConcurrentlyWithDistinctKeys() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              List<Callable<String>> tasks = new ArrayList<>();
-              for (int i = 0; i < 3; i++) {
-                tasks.add(
-                    () ->
-                        context
-                            .sideEffect(
-                                "e",
-                                String.class,
-                                effect -> {
-                                  cluster.get().world.call(effect);
-                                  return effect.idempotencyKey();
-                                })
-                            .call());
-              }
-              return String.join(" ", context.all(tasks));
-            });
+        started((context, input) -> {
+          List<Callable<String>> tasks = new ArrayList<>();
+          for (int i = 0; i < 3; i++) {
+            tasks.add(() ->
+                context
+                    .sideEffect(
+                        "e",
+                        String.class,
+                        effect -> {
+                          cluster.get().world.call(effect);
+                          return effect.idempotencyKey();
+                        })
+                    .call());
+          }
+          return String.join(" ", context.all(tasks));
+        });
     long run = testCluster.describe(1, "w").summary().run();
     String prefix = "test-\\w+/w/" + run + "/";
     String keys = "1.0.1 1.1.1 1.2.1";
@@ -148,19 +146,18 @@ class StoredThreadsRunsTest extends Scenarios {
   @Test
   void aBranchCannotAssignAVariableOfAnotherBranch() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> mainVariable = context.replicated("mine", String.class, "m");
-              return String.join(
-                  "",
-                  context.<String>all(
-                      List.of(
-                          mainVariable::get,
-                          () -> {
-                            mainVariable.set("x");
-                            return "assigned";
-                          })));
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> mainVariable = context.replicated("mine", String.class, "m");
+          return String.join(
+              "",
+              context.<String>all(
+                  List.of(
+                      mainVariable::get,
+                      () -> {
+                        mainVariable.set("x");
+                        return "assigned";
+                      })));
+        });
 
     assertThat(testCluster.describe(2, "w").failureMessage()).contains("belongs to another branch");
   }
@@ -192,18 +189,17 @@ class StoredThreadsRunsTest extends Scenarios {
   void pendingBranchesKeepWaitingWhileTheRunIsSuspendedForDays() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster testCluster =
-          started(
-              (context, input) -> {
-                Instant startTime = context.now();
-                context.<Integer, Integer>all(
-                    List.of(1, 2, 3, 4, 5),
-                    2,
-                    i -> {
-                      context.sleep(Duration.ofDays(i));
-                      return i;
-                    });
-                return String.valueOf(Duration.between(startTime, context.now()).toDays());
-              });
+          started((context, input) -> {
+            Instant startTime = context.now();
+            context.<Integer, Integer>all(
+                List.of(1, 2, 3, 4, 5),
+                2,
+                i -> {
+                  context.sleep(Duration.ofDays(i));
+                  return i;
+                });
+            return String.valueOf(Duration.between(startTime, context.now()).toDays());
+          });
       testCluster.advance(Duration.ofDays(2).toMillis());
       make(trouble, testCluster);
       testCluster.advance(Duration.ofDays(8).toMillis());
@@ -280,11 +276,10 @@ class StoredThreadsRunsTest extends Scenarios {
   @Test
   void anEffectKeepsItsKeyAcrossAFailoverEvenIfAHandlerRan() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> notes = notes(context);
-              return blockingEffect(context).call() + notes.get();
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> notes = notes(context);
+          return blockingEffect(context).call() + notes.get();
+        });
     note("a", "a").accept(testCluster);
     make(Trouble.LEADER_CRASHES, testCluster);
     note("b", "ab").accept(testCluster);
@@ -301,16 +296,14 @@ class StoredThreadsRunsTest extends Scenarios {
   @Test
   void handlersRunDuringAnAtMostOnceEffectWithoutRepeatingIt() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              ReplicatedVar<String> notes = notes(context);
-              try {
-                return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call()
-                    + notes.get();
-              } catch (OutcomeUnknownException unknown) {
-                return "unknown" + notes.get();
-              }
-            });
+        started((context, input) -> {
+          ReplicatedVar<String> notes = notes(context);
+          try {
+            return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call() + notes.get();
+          } catch (OutcomeUnknownException unknown) {
+            return "unknown" + notes.get();
+          }
+        });
     note("a", "a").accept(testCluster);
     make(Trouble.LEADER_CRASHES, testCluster);
     assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"unknowna\"");
@@ -320,11 +313,10 @@ class StoredThreadsRunsTest extends Scenarios {
   @Test
   void aHandlerThatFailsWaitsForTheOutcomeOfTheEffectAndFailsTheRun() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              notes(context);
-              return blockingEffect(context).call();
-            });
+        started((context, input) -> {
+          notes(context);
+          return blockingEffect(context).call();
+        });
     send(testCluster, "fail", "f", "broken", false);
     assertThat(testCluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
     unblock(testCluster);
@@ -340,13 +332,10 @@ class StoredThreadsRunsTest extends Scenarios {
   @Test
   void aHandlerThatFailsEndsTheAwaitedBranches() {
     TestCluster testCluster =
-        started(
-            (context, input) -> {
-              notes(context);
-              return context
-                  .all(List.of(waitsFor(context, "x"), waitsFor(context, "y")))
-                  .toString();
-            });
+        started((context, input) -> {
+          notes(context);
+          return context.all(List.of(waitsFor(context, "x"), waitsFor(context, "y"))).toString();
+        });
     send(testCluster, "fail", "f", "broken", false);
     for (int node = 1; node <= 3; node++) {
       RunDescription run = testCluster.describe(node, "w");

@@ -69,22 +69,21 @@ class StoredValueChecksTest {
 
   private WorkflowType<String, String> catching(
       Consumer<WorkflowContext> assignment, boolean storesMessage, String step) {
-    return type(
-        (context, _) -> {
-          String outcome = "accepted";
-          String message = "";
-          try {
-            assignment.accept(context);
-          } catch (PayloadException refused) {
-            outcome = "refused";
-            message = storesMessage ? String.valueOf(refused.getMessage()) : "";
-          }
-          var _ = context.now();
-          RacingCluster.call(context, ledger, step);
-          context.replicated("message", String.class, "").set(message);
-          context.receive("go", String.class);
-          return outcome;
-        });
+    return type((context, _) -> {
+      String outcome = "accepted";
+      String message = "";
+      try {
+        assignment.accept(context);
+      } catch (PayloadException refused) {
+        outcome = "refused";
+        message = storesMessage ? String.valueOf(refused.getMessage()) : "";
+      }
+      var _ = context.now();
+      RacingCluster.call(context, ledger, step);
+      context.replicated("message", String.class, "").set(message);
+      context.receive("go", String.class);
+      return outcome;
+    });
   }
 
   private static RacingCluster stored(int format, WorkflowType<?, ?> type) {
@@ -175,13 +174,12 @@ class StoredValueChecksTest {
   @Test
   void aRestartDoesNotMistakeTheNewEncodingOfExceptionsForNondeterminism() {
     var type =
-        type(
-            (context, _) -> {
-              Attempt attempt = new Attempt(new Declined("no funds"));
-              context.replicated("last", Attempt.class, attempt).set(attempt);
-              RacingCluster.call(context, ledger, "charge");
-              return context.receive("go", String.class);
-            });
+        type((context, _) -> {
+          Attempt attempt = new Attempt(new Declined("no funds"));
+          context.replicated("last", Attempt.class, attempt).set(attempt);
+          RacingCluster.call(context, ledger, "charge");
+          return context.receive("go", String.class);
+        });
     RacingCluster cluster = stored(6, type).start();
     cluster.cancel();
     cluster.deployed.deploy(type);

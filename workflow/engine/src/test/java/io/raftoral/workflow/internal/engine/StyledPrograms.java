@@ -114,15 +114,14 @@ final class StyledPrograms {
 
     public String run(List<String> cities) {
       try {
-        return Workflow.saga(
-            saga -> {
-              List<String> hotels = Workflow.all(cities, this::hotel);
-              for (String hotel : hotels) {
-                saga.compensateWith(() -> cancel(hotel));
-                booked.add(hotel);
-              }
-              return flight(cities.getLast());
-            });
+        return Workflow.saga(saga -> {
+          List<String> hotels = Workflow.all(cities, this::hotel);
+          for (String hotel : hotels) {
+            saga.compensateWith(() -> cancel(hotel));
+            booked.add(hotel);
+          }
+          return flight(cities.getLast());
+        });
       } catch (IllegalStateException full) {
         return "no flight: " + full.getMessage() + " " + booked;
       }
@@ -155,42 +154,39 @@ final class StyledPrograms {
   private static String trip(WorkflowContext context, List<String> cities) {
     ReplicatedVar<List<String>> booked = context.replicated("booked", List.class, List.of());
     try {
-      return context.saga(
-          saga -> {
-            List<String> hotels =
-                context.all(
-                    cities.stream()
-                        .<java.util.concurrent.Callable<String>>map(
-                            city ->
-                                () ->
-                                    context
-                                        .<String>sideEffect(
-                                            "hotel", String.class, call -> "hotel in " + city)
-                                        .withTimeout(Duration.ofHours(1))
-                                        .call())
-                        .toList());
-            for (String hotel : hotels) {
-              saga.compensateWith(
-                  () ->
-                      context
-                          .<@Nullable Void>sideEffect("cancel", Void.class, call -> null)
-                          .withTimeout(Duration.ofHours(1))
-                          .call());
-              List<String> more = new ArrayList<>(booked.get());
-              more.add(hotel);
-              booked.set(more);
-            }
-            return context
-                .<String>sideEffect(
-                    "flight",
-                    String.class,
-                    call -> {
-                      throw new IllegalStateException(cities.getLast() + " is full");
-                    })
-                .withTimeout(Duration.ofHours(1))
-                .notOn(List.of(IllegalStateException.class))
-                .call();
-          });
+      return context.saga(saga -> {
+        List<String> hotels =
+            context.all(
+                cities.stream()
+                    .<java.util.concurrent.Callable<String>>map(city ->
+                        () ->
+                            context
+                                .<String>sideEffect(
+                                    "hotel", String.class, call -> "hotel in " + city)
+                                .withTimeout(Duration.ofHours(1))
+                                .call())
+                    .toList());
+        for (String hotel : hotels) {
+          saga.compensateWith(() ->
+              context
+                  .<@Nullable Void>sideEffect("cancel", Void.class, call -> null)
+                  .withTimeout(Duration.ofHours(1))
+                  .call());
+          List<String> more = new ArrayList<>(booked.get());
+          more.add(hotel);
+          booked.set(more);
+        }
+        return context
+            .<String>sideEffect(
+                "flight",
+                String.class,
+                call -> {
+                  throw new IllegalStateException(cities.getLast() + " is full");
+                })
+            .withTimeout(Duration.ofHours(1))
+            .notOn(List.of(IllegalStateException.class))
+            .call();
+      });
     } catch (io.raftoral.workflow.SideEffectFailedException full) {
       return "no flight: " + full.failureMessage() + " " + booked.get();
     }

@@ -122,31 +122,25 @@ class SuggestedRestartTest {
   @Test
   void nestedSagasInBranchesOfAContinuedRunAreRepeatedTogether() {
     run(
-        RacingCluster.type(
-            (context, input) ->
-                input.isEmpty()
-                    ? context.continueAsNew(call(context, "first run"))
-                    : context.saga(
-                        outer ->
-                            undoable(context, outer, "reserve")
-                                + context.all(
-                                    List.of("charge"),
-                                    name ->
-                                        context.saga(
-                                            inner ->
-                                                undoable(context, inner, name)
-                                                    + call(context, "ship"))))));
+        RacingCluster.type((context, input) ->
+            input.isEmpty()
+                ? context.continueAsNew(call(context, "first run"))
+                : context.saga(outer ->
+                    undoable(context, outer, "reserve")
+                        + context.all(
+                            List.of("charge"),
+                            name ->
+                                context.saga(inner ->
+                                    undoable(context, inner, name) + call(context, "ship"))))));
     assertRestartCalls("reserve", "charge", "ship");
   }
 
   @Test
   void aCancelledSagaIsRepeated() {
     run(
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga ->
-                        undoable(context, saga, "charge") + context.receive("go", String.class))));
+        RacingCluster.type((context, _) ->
+            context.saga(
+                saga -> undoable(context, saga, "charge") + context.receive("go", String.class))));
     cluster.cancel();
     assertRestartCalls("charge");
   }
@@ -162,26 +156,22 @@ class SuggestedRestartTest {
   void aPartlyUndoneSagaHasNoSafePoint() {
     failing.add("undo charge");
     run(
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga ->
-                        undoable(context, saga, "reserve")
-                            + undoable(context, saga, "charge")
-                            + call(context, "ship"))));
+        RacingCluster.type((context, _) ->
+            context.saga(saga ->
+                undoable(context, saga, "reserve")
+                    + undoable(context, saga, "charge")
+                    + call(context, "ship"))));
     assertRefused("w", "charge (position 2) would run again");
   }
 
   @Test
   void aSagaStepWithoutACompensationIsNotRepeated() {
     run(
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga ->
-                        undoable(context, saga, "reserve")
-                            + call(context, "charge")
-                            + undoable(context, saga, "ship"))));
+        RacingCluster.type((context, _) ->
+            context.saga(saga ->
+                undoable(context, saga, "reserve")
+                    + call(context, "charge")
+                    + undoable(context, saga, "ship"))));
     assertRefused("w", "charge (position 2) would run again");
   }
 
@@ -197,14 +187,13 @@ class SuggestedRestartTest {
   @Test
   void cleanupOutsideASagaHasNoSafePoint() {
     run(
-        RacingCluster.type(
-            (context, _) -> {
-              try {
-                return call(context, "charge") + call(context, "ship");
-              } finally {
-                call(context, "notify");
-              }
-            }));
+        RacingCluster.type((context, _) -> {
+          try {
+            return call(context, "charge") + call(context, "ship");
+          } finally {
+            call(context, "notify");
+          }
+        }));
 
     assertDoubt("w", "may have undone");
     assertRefused("w", "notify");
@@ -274,13 +263,12 @@ class SuggestedRestartTest {
   @Test
   void anEffectThatIsStillRetryingStartsAgain() {
     run(
-        RacingCluster.type(
-            (context, _) ->
-                call(context, "charge")
-                    + context
-                        .sideEffect("ship", String.class, _ -> book("ship"))
-                        .withRetry(RetryPolicy.exponential(9, MONTH))
-                        .call()));
+        RacingCluster.type((context, _) ->
+            call(context, "charge")
+                + context
+                    .sideEffect("ship", String.class, _ -> book("ship"))
+                    .withRetry(RetryPolicy.exponential(9, MONTH))
+                    .call()));
     assertThat(client.restartPoint("w")).isEqualTo(1);
     cluster.cancel();
     assertRestartCalls("ship");
@@ -292,18 +280,17 @@ class SuggestedRestartTest {
     var child = RacingCluster.type("child", (context, _) -> call(context, "upgrade"));
     run(
         child,
-        RacingCluster.type(
-            (context, _) -> {
-              try {
-                return call(context, "upgrade");
-              } catch (SideEffectFailedException _) {
-                call(context, "charge");
-              }
-              if (inChild) {
-                return context.startChild(child, "c", "").result();
-              }
-              throw new IllegalStateException("upgrade");
-            }));
+        RacingCluster.type((context, _) -> {
+          try {
+            return call(context, "upgrade");
+          } catch (SideEffectFailedException _) {
+            call(context, "charge");
+          }
+          if (inChild) {
+            return context.startChild(child, "c", "").result();
+          }
+          throw new IllegalStateException("upgrade");
+        }));
     if (inChild) {
       assertRefused("w", "charge (position 2) would run again");
     } else {
@@ -314,28 +301,26 @@ class SuggestedRestartTest {
   @Test
   void theSuccessfulBranchesOfAFailedForkAreNotRepeated() {
     run(
-        RacingCluster.type(
-            (context, _) ->
-                context.all(List.of("charge", "ship"), 1, name -> call(context, name)).toString()));
+        RacingCluster.type((context, _) ->
+            context.all(List.of("charge", "ship"), 1, name -> call(context, name)).toString()));
     assertRefused("w", "charge (position 2) would run again");
   }
 
   @Test
   void anEffectThatIsInFlightOrTimedOutIsNotRepeated() {
     run(
-        RacingCluster.type(
-            (context, _) ->
-                context
-                    .sideEffect(
-                        "charge",
-                        String.class,
-                        _ -> {
-                          while (true) {
-                            cluster.nodes.runtime.block();
-                          }
-                        })
-                    .withTimeout(Duration.ofSeconds(15))
-                    .call()));
+        RacingCluster.type((context, _) ->
+            context
+                .sideEffect(
+                    "charge",
+                    String.class,
+                    _ -> {
+                      while (true) {
+                        cluster.nodes.runtime.block();
+                      }
+                    })
+                .withTimeout(Duration.ofSeconds(15))
+                .call()));
     assertRefused("w", "charge is in flight");
     cluster.finish();
     assertRefused("w", "charge", "may have succeeded");
@@ -380,20 +365,18 @@ class SuggestedRestartTest {
     for (String failure : List.of("effect", "later effect", "child", "code")) {
       run(
           child,
-          RacingCluster.type(
-              (context, _) ->
-                  call(context, "charge")
-                      + context.saga(
-                          saga -> {
-                            saga.compensateWith(() -> call(context, "refund"));
-                            return switch (failure) {
-                              case "effect" -> call(context, "ship");
-                              case "later effect" ->
-                                  undoable(context, saga, "reserve") + call(context, "ship");
-                              case "child" -> context.startChild(child, "c", "").result();
-                              default -> throw new IllegalStateException();
-                            };
-                          })));
+          RacingCluster.type((context, _) ->
+              call(context, "charge")
+                  + context.saga(saga -> {
+                    saga.compensateWith(() -> call(context, "refund"));
+                    return switch (failure) {
+                      case "effect" -> call(context, "ship");
+                      case "later effect" ->
+                          undoable(context, saga, "reserve") + call(context, "ship");
+                      case "child" -> context.startChild(child, "c", "").result();
+                      default -> throw new IllegalStateException();
+                    };
+                  })));
       assertDoubt("w", "may have undone effect charge");
     }
   }
@@ -401,12 +384,10 @@ class SuggestedRestartTest {
   @Test
   void theCompensationOfALaterFailedStepRaisesNoDoubt() {
     run(
-        RacingCluster.type(
-            (context, _) ->
-                call(context, "validate")
-                    + context.saga(
-                        saga ->
-                            undoable(context, saga, "charge") + undoable(context, saga, "ship"))));
+        RacingCluster.type((context, _) ->
+            call(context, "validate")
+                + context.saga(
+                    saga -> undoable(context, saga, "charge") + undoable(context, saga, "ship"))));
     assertRestartCalls("charge", "ship");
   }
 
@@ -440,9 +421,8 @@ class SuggestedRestartTest {
   @Test
   void aTimeoutRaisesADoubtOnlyDuringAnEffect() {
     var type =
-        RacingCluster.type(
-            (context, input) ->
-                input.equals("busy") ? hang(context, input) : context.receive("go", String.class));
+        RacingCluster.type((context, input) ->
+            input.equals("busy") ? hang(context, input) : context.receive("go", String.class));
     run(type);
     for (String id : List.of("busy", "idle")) {
       client.start(type, id, id, StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(50)));
@@ -457,18 +437,17 @@ class SuggestedRestartTest {
   @Test
   void aTimeoutThatOvertakesARefusedOutcomeRaisesADoubt() {
     var type =
-        RacingCluster.type(
-            (context, _) ->
-                context
-                        .sideEffect(
-                            "charge",
-                            String.class,
-                            _ -> {
-                              cluster.nodes.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-                              return book("charge");
-                            })
-                        .call()
-                    + context.receive("go", String.class));
+        RacingCluster.type((context, _) ->
+            context
+                    .sideEffect(
+                        "charge",
+                        String.class,
+                        _ -> {
+                          cluster.nodes.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+                          return book("charge");
+                        })
+                    .call()
+                + context.receive("go", String.class));
     cluster = new RacingCluster(type);
     client.start(type, "w", "", StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(5)));
     cluster.nodes.advance(4_999);
@@ -491,30 +470,28 @@ class SuggestedRestartTest {
 
     run(
         child,
-        RacingCluster.type(
-            (context, _) -> {
-              try {
-                return context
-                    .all(
-                        List.of("charge", "ship"),
-                        name -> context.startChild(child, name, name).result())
-                    .toString();
-              } finally {
-                call(context, "notify");
-              }
-            }));
+        RacingCluster.type((context, _) -> {
+          try {
+            return context
+                .all(
+                    List.of("charge", "ship"),
+                    name -> context.startChild(child, name, name).result())
+                .toString();
+          } finally {
+            call(context, "notify");
+          }
+        }));
     assertThat(client.restartPlan("w", 0).warning()).contains("child-start ship");
 
     run(
         child,
-        RacingCluster.type(
-            (context, _) -> {
-              try {
-                return context.startChild(child, "c", "upgrade").result();
-              } catch (WorkflowFailedException _) {
-                return call(context, "ship");
-              }
-            }));
+        RacingCluster.type((context, _) -> {
+          try {
+            return context.startChild(child, "c", "upgrade").result();
+          } catch (WorkflowFailedException _) {
+            return call(context, "ship");
+          }
+        }));
     assertRestartCalls("ship");
   }
 
@@ -530,14 +507,13 @@ class SuggestedRestartTest {
   @Test
   void aFailureThatTheCodeOnlyTranslatesIsRetried() {
     run(
-        RacingCluster.type(
-            (context, _) -> {
-              try {
-                return call(context, "charge") + call(context, "ship");
-              } catch (SideEffectFailedException _) {
-                throw new IllegalArgumentException("undeliverable");
-              }
-            }));
+        RacingCluster.type((context, _) -> {
+          try {
+            return call(context, "charge") + call(context, "ship");
+          } catch (SideEffectFailedException _) {
+            throw new IllegalArgumentException("undeliverable");
+          }
+        }));
     assertRestartCalls("ship");
   }
 
@@ -546,12 +522,9 @@ class SuggestedRestartTest {
     var child = RacingCluster.type("child", (context, _) -> call(context, "ship"));
     run(
         child,
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga ->
-                        undoable(context, saga, "charge")
-                            + context.startChild(child, "c", "").result())));
+        RacingCluster.type((context, _) ->
+            context.saga(saga ->
+                undoable(context, saga, "charge") + context.startChild(child, "c", "").result())));
     assertRefused("c", "its parent \"w\" has continued with effect undo charge");
     assertRestartCalls("charge", "ship");
   }
@@ -562,17 +535,15 @@ class SuggestedRestartTest {
         RacingCluster.type(
             "child",
             (context, _) ->
-                context.saga(
-                    saga ->
-                        undoable(context, saga, "charge") + context.receive("go", String.class)));
+                context.saga(saga ->
+                    undoable(context, saga, "charge") + context.receive("go", String.class)));
     run(
         child,
-        RacingCluster.type(
-            (context, _) -> {
-              var payment = context.startChild(child, "c", "");
-              context.sleep(MONTH);
-              return call(context, "ship") + payment.result();
-            }));
+        RacingCluster.type((context, _) -> {
+          var payment = context.startChild(child, "c", "");
+          context.sleep(MONTH);
+          return call(context, "ship") + payment.result();
+        }));
     assertThat(ledger).containsExactly("charge", "undo charge");
     assertRefused("w", "child-start c", "was cancelled");
   }
@@ -584,20 +555,16 @@ class SuggestedRestartTest {
     var child = RacingCluster.type("child", (context, _) -> call(context, "refund"));
     run(
         child,
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(
-                          () -> {
-                            var refund =
-                                context.startChild(child, "c", "", ParentClosePolicy.ABANDON);
-                            if (awaited) {
-                              refund.result();
-                            }
-                          });
-                      return call(context, "charge") + call(context, "ship");
-                    })));
+        RacingCluster.type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> {
+                var refund = context.startChild(child, "c", "", ParentClosePolicy.ABANDON);
+                if (awaited) {
+                  refund.result();
+                }
+              });
+              return call(context, "charge") + call(context, "ship");
+            })));
     assertRefused("w", "the compensation child-start c", "has not completed");
     assertThat(client.restartPlan("w", 0).steps().getFirst().state().name()).isEqualTo("DONE");
 
@@ -627,12 +594,9 @@ class SuggestedRestartTest {
                     .call());
     run(
         child,
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga ->
-                        undoable(context, saga, "reserve")
-                            + context.startChild(child, "c", "").result())));
+        RacingCluster.type((context, _) ->
+            context.saga(saga ->
+                undoable(context, saga, "reserve") + context.startChild(child, "c", "").result())));
     assertRefused("w", "child-start c (position 2) would run again");
   }
 
@@ -640,9 +604,8 @@ class SuggestedRestartTest {
   void aChildThatEndedWithItsParentsTimeoutIsNotSilentlyKept() {
     var child = RacingCluster.type("child", (context, _) -> context.receive("go", String.class));
     var parent =
-        RacingCluster.type(
-            (context, name) ->
-                name.isEmpty() ? name : context.startChild(child, name, "").result());
+        RacingCluster.type((context, name) ->
+            name.isEmpty() ? name : context.startChild(child, name, "").result());
     run(child, parent);
     client.start(parent, "p", "c", StartOptions.DEFAULT.withTimeout(MONTH));
     cluster.finish();
@@ -654,14 +617,12 @@ class SuggestedRestartTest {
     var child = RacingCluster.type("child", (context, _) -> call(context, "ship"));
     run(
         child,
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      undoable(context, saga, "charge");
-                      context.sleep(MONTH);
-                      return context.startChild(child, "c", "").result();
-                    })));
+        RacingCluster.type((context, _) ->
+            context.saga(saga -> {
+              undoable(context, saga, "charge");
+              context.sleep(MONTH);
+              return context.startChild(child, "c", "").result();
+            })));
     failing.clear();
     client.restart("w", client.restartPoint("w"));
     assertRefused("c", "its parent \"w\" was restarted");
@@ -674,27 +635,25 @@ class SuggestedRestartTest {
     var child = RacingCluster.type("child", (context, _) -> call(context, "ship"));
     run(
         child,
-        RacingCluster.type(
-            (context, input) -> {
-              if (input.isEmpty()) {
-                var _ = context.startChild(child, "c", "", ParentClosePolicy.ABANDON);
-                return context.continueAsNew("next");
-              }
-              return call(context, "charge");
-            }));
+        RacingCluster.type((context, input) -> {
+          if (input.isEmpty()) {
+            var _ = context.startChild(child, "c", "", ParentClosePolicy.ABANDON);
+            return context.continueAsNew("next");
+          }
+          return call(context, "charge");
+        }));
     assertThat(client.restartPlan("c", 0).warning()).isEmpty();
   }
 
   @Test
   void anEffectThatAFailedBranchInterruptedIsNotSilentlyRepeated() {
     run(
-        RacingCluster.type(
-            (context, _) ->
-                context
-                    .all(
-                        List.of("charge", "ship"),
-                        name -> name.equals("ship") ? call(context, name) : hang(context, name))
-                    .toString()));
+        RacingCluster.type((context, _) ->
+            context
+                .all(
+                    List.of("charge", "ship"),
+                    name -> name.equals("ship") ? call(context, name) : hang(context, name))
+                .toString()));
     assertDoubt("w", "interrupted");
   }
 
@@ -702,16 +661,14 @@ class SuggestedRestartTest {
   void anInterruptedSagaStepIsRepeatedOnlyIfItWasCompensated() {
     for (boolean compensated : List.of(false, true)) {
       run(
-          RacingCluster.type(
-              (context, input) ->
-                  context.saga(
-                      saga -> {
-                        undoable(context, saga, "reserve");
-                        if (compensated) {
-                          saga.compensateWith(() -> call(context, "refund"));
-                        }
-                        return hang(context, input);
-                      })));
+          RacingCluster.type((context, input) ->
+              context.saga(saga -> {
+                undoable(context, saga, "reserve");
+                if (compensated) {
+                  saga.compensateWith(() -> call(context, "refund"));
+                }
+                return hang(context, input);
+              })));
       cluster.cancel();
       cluster.finish();
       if (compensated) {
@@ -727,15 +684,13 @@ class SuggestedRestartTest {
     var child = RacingCluster.type("child", this::hang);
     run(
         child,
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      undoable(context, saga, "reserve");
-                      var payment = context.startChild(child, "c", "");
-                      context.sleep(MONTH);
-                      return call(context, "ship") + payment.result();
-                    })));
+        RacingCluster.type((context, _) ->
+            context.saga(saga -> {
+              undoable(context, saga, "reserve");
+              var payment = context.startChild(child, "c", "");
+              context.sleep(MONTH);
+              return call(context, "ship") + payment.result();
+            })));
     assertRefused("w", "child-start c (position 2) would run again");
   }
 }

@@ -47,19 +47,17 @@ class SuspendOnTest {
 
     public String run(String input) throws Exception {
       reach("entry");
-      return Workflow.saga(
-          saga -> {
-            charge();
-            saga.compensateWith(
-                () -> {
-                  reach("compensation");
-                  refund();
-                });
-            reach("saga");
-            Workflow.all(List.<Callable<String>>of(() -> reach("branch"), () -> ""));
-            Workflow.await(() -> approved);
-            return ship(input);
-          });
+      return Workflow.saga(saga -> {
+        charge();
+        saga.compensateWith(() -> {
+          reach("compensation");
+          refund();
+        });
+        reach("saga");
+        Workflow.all(List.<Callable<String>>of(() -> reach("branch"), () -> ""));
+        Workflow.await(() -> approved);
+        return ship(input);
+      });
     }
 
     @Signal
@@ -143,27 +141,25 @@ class SuspendOnTest {
         String.class,
         String.class,
         (context, input) ->
-            context.saga(
-                saga -> {
-                  context
-                      .sideEffect("charge", Boolean.class, call -> world.add("charge"))
-                      .withTimeout(Duration.ofMinutes(10))
-                      .call();
-                  saga.compensateWith(
-                      () -> {
-                        context
-                            .sideEffect("refund", Boolean.class, call -> world.add("refund"))
-                            .withTimeout(Duration.ofMinutes(10))
-                            .call();
-                        context.receive("refunded", String.class);
-                      });
-                  if (broken.get()) {
-                    throw input.equals("listed")
-                        ? new NullPointerException()
-                        : new IllegalStateException();
-                  }
-                  return "shipped";
-                }));
+            context.saga(saga -> {
+              context
+                  .sideEffect("charge", Boolean.class, call -> world.add("charge"))
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call();
+              saga.compensateWith(() -> {
+                context
+                    .sideEffect("refund", Boolean.class, call -> world.add("refund"))
+                    .withTimeout(Duration.ofMinutes(10))
+                    .call();
+                context.receive("refunded", String.class);
+              });
+              if (broken.get()) {
+                throw input.equals("listed")
+                    ? new NullPointerException()
+                    : new IllegalStateException();
+              }
+              return "shipped";
+            }));
   }
 
   @Test
@@ -260,23 +256,22 @@ class SuspendOnTest {
     }
 
     public String run(String style) throws Exception {
-      return Workflow.saga(
-          saga -> {
-            call("charge");
-            saga.compensateWith(() -> call("refund"));
-            switch (style) {
-              case "finally" -> withFinally();
-              case "resource" -> withResource();
-              default -> {
-                try {
-                  withFinally();
-                } catch (NullPointerException expected) {
-                  call("fallback");
-                }
-              }
+      return Workflow.saga(saga -> {
+        call("charge");
+        saga.compensateWith(() -> call("refund"));
+        switch (style) {
+          case "finally" -> withFinally();
+          case "resource" -> withResource();
+          default -> {
+            try {
+              withFinally();
+            } catch (NullPointerException expected) {
+              call("fallback");
             }
-            return "done";
-          });
+          }
+        }
+        return "done";
+      });
     }
 
     private void withFinally() {

@@ -262,22 +262,20 @@ final class TestCluster {
     runtime.schedule(
         ELECTION_MS / 2,
         () -> answer.completeExceptionally(new TimeoutException("no answer of node " + to)));
-    later(
-        () -> {
-          WorkflowEngine target = node(to).engine;
-          if (target != null && !cut.contains(10 * from + to)) {
-            Futures.whenDone(
-                target.serve(request),
-                response ->
-                    later(
-                        () -> {
-                          if (!cut.contains(10 * to + from)) {
-                            answer.complete(response);
-                          }
-                        }),
-                failure -> {});
-          }
-        });
+    later(() -> {
+      WorkflowEngine target = node(to).engine;
+      if (target != null && !cut.contains(10 * from + to)) {
+        Futures.whenDone(
+            target.serve(request),
+            response ->
+                later(() -> {
+                  if (!cut.contains(10 * to + from)) {
+                    answer.complete(response);
+                  }
+                }),
+            failure -> {});
+      }
+    });
     return answer;
   }
 
@@ -365,30 +363,28 @@ final class TestCluster {
   Status status(int id) {
     ConfState members =
         log.reversed().stream()
-            .flatMap(
-                entry ->
-                    entry instanceof Committed.Configuration change
-                        ? Stream.of(change.confState())
-                        : Stream.empty())
+            .flatMap(entry ->
+                entry instanceof Committed.Configuration change
+                    ? Stream.of(change.confState())
+                    : Stream.empty())
             .findFirst()
             .orElseThrow();
     long last = log.size();
     List<Status.Peer> peers =
         nodes.values().stream()
             .filter(node -> leads(id) && node.engine != null)
-            .map(
-                node ->
-                    new Status.Peer(
-                        node.id,
-                        Status.Replication.REPLICATE,
-                        last,
-                        last + 1,
-                        false,
-                        false,
-                        0,
-                        true,
-                        0,
-                        0))
+            .map(node ->
+                new Status.Peer(
+                    node.id,
+                    Status.Replication.REPLICATE,
+                    last,
+                    last + 1,
+                    false,
+                    false,
+                    0,
+                    true,
+                    0,
+                    0))
             .toList();
     RoleName role = leads(id) ? RoleName.LEADER : RoleName.FOLLOWER;
     return new Status(

@@ -38,16 +38,15 @@ class TimeoutFactTest {
   private RestartFacts factsAfter(Exception failure, Envelopes envelopes) {
     cluster.racing =
         new RacingCluster(
-            RacingCluster.type(
-                (context, _) ->
-                    context
-                        .sideEffect(
-                            "charge",
-                            String.class,
-                            _ -> {
-                              throw failure;
-                            })
-                        .call()));
+            RacingCluster.type((context, _) ->
+                context
+                    .sideEffect(
+                        "charge",
+                        String.class,
+                        _ -> {
+                          throw failure;
+                        })
+                    .call()));
     TestCluster nodes = cluster.racing.nodes;
     nodes.reconfigure(config -> config.withEnvelopes(envelopes));
     nodes.crash(1);

@@ -73,11 +73,10 @@ class TimeoutsDuringOutagesTest {
   }
 
   private static String undoAtTimeout(WorkflowContext context, Callable<?> compensation) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(compensation::call);
-          return context.receive("never", String.class);
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(compensation::call);
+      return context.receive("never", String.class);
+    });
   }
 
   @ParameterizedTest
@@ -140,15 +139,14 @@ class TimeoutsDuringOutagesTest {
         RacingCluster.type("middle", (context, _) -> context.startChild(refund, "g", "").result());
     var child = variant.equals("grandchild") ? middle : refund;
     var order =
-        RacingCluster.type(
-            (context, _) ->
-                undoAtTimeout(
-                    context,
-                    () -> {
-                      var _ = context.startChild(child, "c", "").result();
-                      context.sleep(Duration.ofMinutes(50));
-                      return call(context, ledger, "release");
-                    }));
+        RacingCluster.type((context, _) ->
+            undoAtTimeout(
+                context,
+                () -> {
+                  var _ = context.startChild(child, "c", "").result();
+                  context.sleep(Duration.ofMinutes(50));
+                  return call(context, ledger, "release");
+                }));
     RacingCluster cluster = start(order, middle, refund);
     cluster.deployed.execute(new Request.PutQueue("bank", QueueLimits.NONE, false, "put"));
     if (variant.equals("queue")) {
@@ -177,9 +175,8 @@ class TimeoutsDuringOutagesTest {
   void aCompensationKeepsWaitingForItsPausedQueue() {
     serviceIsUp = true;
     RacingCluster cluster =
-        start(
-            (context, _) ->
-                undoAtTimeout(context, service(context, "refund").withLimit("bank")::call));
+        start((context, _) ->
+            undoAtTimeout(context, service(context, "refund").withLimit("bank")::call));
     cluster.deployed.execute(new Request.PutQueue("bank", QueueLimits.NONE, false, "put"));
     cluster.deployed.execute(
         new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
@@ -195,9 +192,8 @@ class TimeoutsDuringOutagesTest {
   @Test
   void anyOtherWaitEndsAfterTheHourWithAWarning() {
     RacingCluster cluster =
-        start(
-            (context, _) ->
-                undoAtTimeout(context, () -> context.receive("approval", String.class)));
+        start((context, _) ->
+            undoAtTimeout(context, () -> context.receive("approval", String.class)));
     cluster.nodes.advance(61 * MINUTE_MS - 1_000);
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
 
@@ -209,25 +205,23 @@ class TimeoutsDuringOutagesTest {
   @ValueSource(booleans = {false, true})
   void aHandlerThatIsStillRetryingDoesNotCostTheResult(boolean holdsUpTheSaga) {
     RacingCluster cluster =
-        start(
-            (context, _) -> {
-              context.onSignal(
-                  "mail",
-                  String.class,
-                  _ -> {
-                    if (!holdsUpTheSaga) {
-                      context.sleep(Duration.ofSeconds(5));
-                    }
-                    service(context, "mail").call();
-                  });
-              return context.saga(
-                  saga -> {
-                    saga.compensateWith(() -> call(context, ledger, "refund"));
-                    String parcel = call(context, ledger, "ship");
-                    context.sleep(SECOND);
-                    return parcel;
-                  });
-            });
+        start((context, _) -> {
+          context.onSignal(
+              "mail",
+              String.class,
+              _ -> {
+                if (!holdsUpTheSaga) {
+                  context.sleep(Duration.ofSeconds(5));
+                }
+                service(context, "mail").call();
+              });
+          return context.saga(saga -> {
+            saga.compensateWith(() -> call(context, ledger, "refund"));
+            String parcel = call(context, ledger, "ship");
+            context.sleep(SECOND);
+            return parcel;
+          });
+        });
     cluster.signal("mail", "");
     cluster.nodes.advance(MINUTE_MS);
 
@@ -243,18 +237,17 @@ class TimeoutsDuringOutagesTest {
   void aResultThatTheTimeoutHasChangedIsNotKept() {
     RacingCluster cluster =
         start(
-            RacingCluster.type(
-                (context, _) -> {
-                  Callable<String> swallowing =
-                      () -> {
-                        try {
-                          return context.receive("never", String.class);
-                        } catch (WorkflowCancelledException _) {
-                          return "partial";
-                        }
-                      };
-                  return context.saga(_ -> context.all(List.of(swallowing)).getFirst());
-                }));
+            RacingCluster.type((context, _) -> {
+              Callable<String> swallowing =
+                  () -> {
+                    try {
+                      return context.receive("never", String.class);
+                    } catch (WorkflowCancelledException _) {
+                      return "partial";
+                    }
+                  };
+              return context.saga(_ -> context.all(List.of(swallowing)).getFirst());
+            }));
     cluster.nodes.advance(MINUTE_MS);
 
     assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
@@ -267,13 +260,12 @@ class TimeoutsDuringOutagesTest {
         RetryPolicy.exponential(5, Duration.ofSeconds(5))
             .notExecutedOn(List.of(IllegalStateException.class));
     RacingCluster cluster =
-        start(
-            (context, _) ->
-                service(context, "charge")
-                    .withDelivery(delivery)
-                    .withRetry(retry)
-                    .withTotalTimeout(Duration.ofSeconds(10))
-                    .call());
+        start((context, _) ->
+            service(context, "charge")
+                .withDelivery(delivery)
+                .withRetry(retry)
+                .withTotalTimeout(Duration.ofSeconds(10))
+                .call());
     serviceIsUp = true;
     stopAllNodesFor(cluster, 20_000);
 
@@ -303,13 +295,11 @@ class TimeoutsDuringOutagesTest {
     var refund = RacingCluster.type("refund", (context, _) -> call(context, ledger, "refund"));
     types.add(refund);
     types.add(
-        RacingCluster.type(
-            (context, _) ->
-                context.saga(
-                    saga -> {
-                      saga.compensateWith(() -> context.startChild(refund, "refund", "").result());
-                      return context.startChild(child, child.name(), "").result();
-                    })));
+        RacingCluster.type((context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> context.startChild(refund, "refund", "").result());
+              return context.startChild(child, child.name(), "").result();
+            })));
     RacingCluster cluster = start(types.toArray(WorkflowType<?, ?>[]::new));
     if (clockJumps) {
       cluster.nodes.runtime.jump(2 * MINUTE_MS);
@@ -328,30 +318,28 @@ class TimeoutsDuringOutagesTest {
     Duration backoff = Duration.ofMinutes(backoffMinutes);
     RetryPolicy retry = RetryPolicy.exponential(100, backoff).withMaxBackoff(backoff);
     RacingCluster cluster =
-        start(
-            (context, _) -> {
-              Runnable cleanup =
-                  () -> {
-                    var _ =
-                        context.shielded(() -> service(context, "webhook").withRetry(retry).call());
-                  };
-              if (variant.equals("handler")) {
-                context.onSignal(
-                    "pay",
-                    String.class,
-                    _ -> {
-                      context.sleep(SECOND.multipliedBy(2));
-                      cleanup.run();
-                    });
-                context.sleep(SECOND);
-                return "settled";
-              }
-              try {
-                return undoAtTimeout(context, () -> "");
-              } finally {
-                cleanup.run();
-              }
-            });
+        start((context, _) -> {
+          Runnable cleanup =
+              () -> {
+                var _ = context.shielded(() -> service(context, "webhook").withRetry(retry).call());
+              };
+          if (variant.equals("handler")) {
+            context.onSignal(
+                "pay",
+                String.class,
+                _ -> {
+                  context.sleep(SECOND.multipliedBy(2));
+                  cleanup.run();
+                });
+            context.sleep(SECOND);
+            return "settled";
+          }
+          try {
+            return undoAtTimeout(context, () -> "");
+          } finally {
+            cleanup.run();
+          }
+        });
     if (variant.equals("handler")) {
       cluster.signal("pay", "");
     }

@@ -112,12 +112,9 @@ class ToleratedChangesTest {
         rollOutAndBack(
             owners,
             CART,
-            type(
-                (context, input) ->
-                    assign(
-                        context,
-                        CartWithPoints.class,
-                        new CartWithPoints("c", Map.of("tea", 1), 5))));
+            type((context, input) ->
+                assign(
+                    context, CartWithPoints.class, new CartWithPoints("c", Map.of("tea", 1), 5))));
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();
     assertThat(cluster.three.engine(3).status().toleratedDifferences()).isPositive();
@@ -134,22 +131,18 @@ class ToleratedChangesTest {
   @Test
   void aMissingMapKeyBlocks() {
     assertBlocks(
-        type(
-            (context, input) ->
-                assign(context, Cart.class, new Cart("c", Map.of("tea", 1, "milk", 1)))));
+        type((context, input) ->
+            assign(context, Cart.class, new Cart("c", Map.of("tea", 1, "milk", 1)))));
   }
 
   @Test
   void aRenamedFieldOrADifferentValueBlocksTheRun() {
     assertBlocks(
-        type(
-            (context, input) ->
-                assign(context, RenamedCart.class, new RenamedCart("c", Map.of("tea", 1)))));
+        type((context, input) ->
+            assign(context, RenamedCart.class, new RenamedCart("c", Map.of("tea", 1)))));
     assertBlocks(
-        type(
-            (context, input) ->
-                assign(
-                    context, CartWithPoints.class, new CartWithPoints("d", Map.of("tea", 1), 5))));
+        type((context, input) ->
+            assign(context, CartWithPoints.class, new CartWithPoints("d", Map.of("tea", 1), 5))));
   }
 
   private static <T> String startChild(
@@ -171,9 +164,8 @@ class ToleratedChangesTest {
     DeployedCluster cluster = new DeployedCluster(owners, older, oldChild);
     IDS.subList(0, 3).forEach(id -> cluster.start(id, "''"));
     cluster.deploy(
-        type(
-            (context, input) ->
-                startChild(context, newChild, new CartWithPoints("c", Map.of(), 5))),
+        type((context, input) ->
+            startChild(context, newChild, new CartWithPoints("c", Map.of(), 5))),
         newChild);
     IDS.subList(3, 6).forEach(id -> cluster.start(id, "''"));
     cluster.deploy(older, oldChild);
@@ -194,9 +186,8 @@ class ToleratedChangesTest {
         rollOutAndBack(
             owners,
             type((context, input) -> load(context, Cart.class, new Cart("c", Map.of()))),
-            type(
-                (context, input) ->
-                    load(context, CartWithPoints.class, new CartWithPoints("c", Map.of(), 5))));
+            type((context, input) ->
+                load(context, CartWithPoints.class, new CartWithPoints("c", Map.of(), 5))));
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();
   }
@@ -303,10 +294,9 @@ class ToleratedChangesTest {
     assertThat(cluster.describe("a").result()).isEqualTo("\"shipped\"");
     assertThat(cluster.describe("a").divergences())
         .hasSize(2)
-        .allSatisfy(
-            each ->
-                assertThat(each.problem().message())
-                    .contains(expected, "not deterministic", "ToleratedChangesTest.java:"));
+        .allSatisfy(each ->
+            assertThat(each.problem().message())
+                .contains(expected, "not deterministic", "ToleratedChangesTest.java:"));
   }
 
   @ParameterizedTest

@@ -39,13 +39,13 @@ class TypeChangeTest {
       quoteCharacter = '`',
       textBlock =
           """
-      [long|Duration];             5000;              in;              5000;   was a number
-      Delay;                       {'time':5000};     in.time;         5000;   was a number
-      Dates;                       {'all':[5]};       in.all;          [5];    was a number
-      [Order|Request];             {'id':2};          in[|.order].id;  2;      another class
-      [Request|Order];             {'order':{'id':2}}; in[.order|].id; 2;      another class
-      Widened;                     {'n':1,'time':5};  in.time;         PT5S;
-      """)
+          [long|Duration];             5000;              in;              5000;   was a number
+          Delay;                       {'time':5000};     in.time;         5000;   was a number
+          Dates;                       {'all':[5]};       in.all;          [5];    was a number
+          [Order|Request];             {'id':2};          in[|.order].id;  2;      another class
+          [Request|Order];             {'order':{'id':2}}; in[.order|].id; 2;      another class
+          Widened;                     {'n':1,'time':5};  in.time;         PT5S;
+          """)
   void aChangedInputTypeKeepsItsMeaningOrIsReported(
       String type, String input, String value, String result, @Nullable String problem) {
     check(
@@ -87,13 +87,13 @@ class TypeChangeTest {
       delimiter = '#',
       textBlock =
           """
-      String [code|reason] = "A"               # [code|reason]       # one of its fields
-      Code code = Code.[A|B]                   # code                # one of its fields
-      Detail detail = new Detail("A")          # detail.[text|body]  # one of its fields
-      [Detail|Instant] code = [new Detail("A")|null]; String text = "A" # text # one of its fields
-      String code = "A"[|, added = "B"]        # code                #
-      String code = "A"[, removed = "B"|]      # code                #
-      """)
+          String [code|reason] = "A"               # [code|reason]       # one of its fields
+          Code code = Code.[A|B]                   # code                # one of its fields
+          Detail detail = new Detail("A")          # detail.[text|body]  # one of its fields
+          [Detail|Instant] code = [new Detail("A")|null]; String text = "A" # text # one of its fields
+          String code = "A"[|, added = "B"]        # code                #
+          String code = "A"[, removed = "B"|]      # code                #
+          """)
   void aChangedExceptionKeepsItsMeaningOrIsReported(
       String fields, String value, @Nullable String problem) {
     check(

@@ -15,12 +15,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TypePauseStateTest extends Scenarios {
   private final AtomicInteger charges = new AtomicInteger();
   private final WorkflowType<String, String> order =
-      type(
-          (context, _) ->
-              context
-                  .sideEffect("charge", String.class, _ -> "" + charges.incrementAndGet())
-                  .withTimeout(Duration.ofSeconds(10))
-                  .call());
+      type((context, _) ->
+          context
+              .sideEffect("charge", String.class, _ -> "" + charges.incrementAndGet())
+              .withTimeout(Duration.ofSeconds(10))
+              .call());
 
   private static CompletableFuture<Answer> change(TestCluster testCluster, boolean resume) {
     CompletableFuture<Answer> answer =

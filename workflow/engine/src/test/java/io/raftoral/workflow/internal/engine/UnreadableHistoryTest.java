@@ -47,12 +47,11 @@ class UnreadableHistoryTest {
   record Payment(String reference) {}
 
   private <T> WorkflowType<String, String> order(Class<T> type, T value) {
-    return saga(
-        context ->
-            context
-                .sideEffect("assess", type, call -> value)
-                .withTimeout(Duration.ofMinutes(10))
-                .call());
+    return saga(context ->
+        context
+            .sideEffect("assess", type, call -> value)
+            .withTimeout(Duration.ofMinutes(10))
+            .call());
   }
 
   /** Charges, performs a step, and waits for a signal. Any exception refunds the order. */
@@ -63,13 +62,12 @@ class UnreadableHistoryTest {
         String.class,
         String.class,
         (context, input) ->
-            context.saga(
-                saga -> {
-                  act(context, "charge");
-                  saga.compensateWith(() -> act(context, "refund"));
-                  step.accept(context);
-                  return context.receive("ship", String.class);
-                }));
+            context.saga(saga -> {
+              act(context, "charge");
+              saga.compensateWith(() -> act(context, "refund"));
+              step.accept(context);
+              return context.receive("ship", String.class);
+            }));
   }
 
   private void act(WorkflowContext context, String name) {
@@ -137,16 +135,14 @@ class UnreadableHistoryTest {
   void anUnreadableComputedValueInABranchBlocksTheRun(OwnersMode owners) {
     assertRollbackBlocks(
         owners,
-        saga(
-            context ->
-                context.all(
-                    List.<Callable<OldRisk>>of(
-                        () -> context.compute("risk", OldRisk.class, () -> OldRisk.LOW)))),
-        saga(
-            context ->
-                context.all(
-                    List.<Callable<NewRisk>>of(
-                        () -> context.compute("risk", NewRisk.class, () -> NewRisk.REVIEW)))),
+        saga(context ->
+            context.all(
+                List.<Callable<OldRisk>>of(
+                    () -> context.compute("risk", OldRisk.class, () -> OldRisk.LOW)))),
+        saga(context ->
+            context.all(
+                List.<Callable<NewRisk>>of(
+                    () -> context.compute("risk", NewRisk.class, () -> NewRisk.REVIEW)))),
         "the result of computation risk");
   }
 
@@ -231,17 +227,16 @@ class UnreadableHistoryTest {
     }
 
     public String run(String input) throws Exception {
-      return Workflow.saga(
-          saga -> {
-            act("charge");
-            saga.compensateWith(() -> refund());
-            try {
-              redeem();
-            } catch (Declined expected) {
-              // The order continues at the full price.
-            }
-            return Workflow.receive("ship", String.class);
-          });
+      return Workflow.saga(saga -> {
+        act("charge");
+        saga.compensateWith(() -> refund());
+        try {
+          redeem();
+        } catch (Declined expected) {
+          // The order continues at the full price.
+        }
+        return Workflow.receive("ship", String.class);
+      });
     }
 
     @SideEffect(timeout = "10m")
@@ -293,19 +288,17 @@ class UnreadableHistoryTest {
   @ValueSource(ints = {Format.FIRST, 3, Format.NEWEST})
   void aStoredEdition1RunCanCatchAResultThatItsOwnBuildCannotDecode(int format) {
     WorkflowType<?, ?> type =
-        saga(
-            context -> {
-              try {
-                context
-                    .sideEffect(
-                        "assess", OneWay.class, call -> new OneWay("" + world.add("assess")))
-                    .withTimeout(Duration.ofMinutes(10))
-                    .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)))
-                    .call();
-              } catch (PayloadException expected) {
-                context.replicated("status", String.class, "").set("unreadable");
-              }
-            });
+        saga(context -> {
+          try {
+            context
+                .sideEffect("assess", OneWay.class, call -> new OneWay("" + world.add("assess")))
+                .withTimeout(Duration.ofMinutes(10))
+                .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)))
+                .call();
+          } catch (PayloadException expected) {
+            context.replicated("status", String.class, "").set("unreadable");
+          }
+        });
     DeployedCluster cluster =
         new DeployedCluster(
             OwnersMode.LEADER, type.withOldRules(OldRules.EDITION_1.inFormat(format)));
@@ -346,29 +339,27 @@ class UnreadableHistoryTest {
   @Test
   void aStoredFormat3RunThatHandledTheFailureFinishes() {
     WorkflowType<?, ?> recorder =
-        saga(
-            context -> {
-              context
-                  .sideEffect("assess", String.class, call -> "unreadable")
-                  .withTimeout(Duration.ofMinutes(10))
-                  .call();
-              act(context, "report");
-            });
+        saga(context -> {
+          context
+              .sideEffect("assess", String.class, call -> "unreadable")
+              .withTimeout(Duration.ofMinutes(10))
+              .call();
+          act(context, "report");
+        });
     DeployedCluster cluster =
         new DeployedCluster(OwnersMode.LEADER, recorder.withOldRules(FORMAT_3));
     cluster.startAll("''");
     cluster.deploy(
-        saga(
-            context -> {
-              try {
-                context
-                    .sideEffect("assess", OldRisk.class, call -> OldRisk.LOW)
-                    .withTimeout(Duration.ofMinutes(10))
-                    .call();
-              } catch (PayloadException expected) {
-                act(context, "report");
-              }
-            }));
+        saga(context -> {
+          try {
+            context
+                .sideEffect("assess", OldRisk.class, call -> OldRisk.LOW)
+                .withTimeout(Duration.ofMinutes(10))
+                .call();
+          } catch (PayloadException expected) {
+            act(context, "report");
+          }
+        }));
     cluster.signalAll("ship", "'shipped'");
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();

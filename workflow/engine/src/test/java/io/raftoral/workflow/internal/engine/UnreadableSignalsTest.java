@@ -66,11 +66,10 @@ class UnreadableSignalsTest extends Scenarios {
   @Test
   void anUnreadableHandledOrAwaitedSignalIsRejectedOnArrival() {
     TestCluster threeNodes =
-        startRun(
-            (context, input) -> {
-              context.onSignal("handled", int.class, value -> {});
-              return "got " + context.<Integer>receive("awaited", int.class);
-            });
+        startRun((context, input) -> {
+          context.onSignal("handled", int.class, value -> {});
+          return "got " + context.<Integer>receive("awaited", int.class);
+        });
     assertRefused(sent(threeNodes, "handled", "r1", "many", false));
     assertRefused(sent(threeNodes, "awaited", "r2", "many", false));
     var _ =
@@ -105,10 +104,8 @@ class UnreadableSignalsTest extends Scenarios {
   @Test
   void aSignalForALaterReceiveIsNotValidatedAgainstTheCurrentOne() {
     TestCluster threeNodes =
-        startRun(
-            (context, input) ->
-                context.<Integer>receive("s", int.class)
-                    + context.<String>receive("s", String.class));
+        startRun((context, input) ->
+            context.<Integer>receive("s", int.class) + context.<String>receive("s", String.class));
     CompletableFuture<?> first =
         threeNodes
             .engine(1)
@@ -131,12 +128,11 @@ class UnreadableSignalsTest extends Scenarios {
   @Test
   void theJournalRecordsWhyAnUnvalidatedSignalWasIgnored() {
     TestCluster threeNodes =
-        startRun(
-            (context, input) -> {
-              context.sleep(Duration.ofSeconds(5));
-              int polled = context.poll("s", Integer.class).orElse(0);
-              return polled + "," + context.<Integer>receive("s", int.class);
-            });
+        startRun((context, input) -> {
+          context.sleep(Duration.ofSeconds(5));
+          int polled = context.poll("s", Integer.class).orElse(0);
+          return polled + "," + context.<Integer>receive("s", int.class);
+        });
     assertThat(sent(threeNodes, "s", "r1", "many", false)).isCompleted();
     threeNodes.advance(6_000);
     threeNodes.crash(1);
@@ -144,13 +140,10 @@ class UnreadableSignalsTest extends Scenarios {
     threeNodes.settle();
     for (int node = 2; node <= 3; node++) {
       assertThat(threeNodes.describe(node, "w").journal())
-          .anySatisfy(
-              entry -> {
-                assertThat(entry.kind()).isEqualTo("signal");
-                assertThat(entry.value())
-                    .startsWith("\"many\" (ignored: ")
-                    .contains("cannot be read");
-              });
+          .anySatisfy(entry -> {
+            assertThat(entry.kind()).isEqualTo("signal");
+            assertThat(entry.value()).startsWith("\"many\" (ignored: ").contains("cannot be read");
+          });
     }
     var _ =
         threeNodes
@@ -184,10 +177,9 @@ class UnreadableSignalsTest extends Scenarios {
       for (int node = 1; node <= 3; node++) {
         StrictJson strict = threeNodes.engine(node).views().strictJson();
         for (String name : List.of("decision", "note", "change")) {
-          assertThatThrownBy(
-                  () ->
-                      strict.check(
-                          strictSignal(name, "r", "{\"aproved\":true}", name.equals("change"))))
+          assertThatThrownBy(() ->
+                  strict.check(
+                      strictSignal(name, "r", "{\"aproved\":true}", name.equals("change"))))
               .as("%s on n%s", name, node)
               .isInstanceOfSatisfying(
                   RefusedException.class,

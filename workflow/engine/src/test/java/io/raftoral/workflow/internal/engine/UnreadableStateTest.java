@@ -47,11 +47,10 @@ class UnreadableStateTest extends Scenarios {
 
   private TestCluster startSignalAndCorruptDisk(WorkflowCode<String, String> codeAfterSleep) {
     TestCluster threeNodes =
-        started(
-            (context, input) -> {
-              context.sleep(SLEEP_DURATION);
-              return codeAfterSleep.run(context, input);
-            });
+        started((context, input) -> {
+          context.sleep(SLEEP_DURATION);
+          return codeAfterSleep.run(context, input);
+        });
     signal(threeNodes);
     corruptLeaderDisk(threeNodes);
     return threeNodes;
@@ -66,35 +65,32 @@ class UnreadableStateTest extends Scenarios {
   @Test
   void codeThatCatchesEverythingDoesNotDiverge() {
     assertContinuesOnAnotherNode(
-        startSignalAndCorruptDisk(
-            (context, input) -> {
-              try {
-                return context.receive("go", String.class);
-              } catch (RuntimeException any) {
-                return "without it";
-              }
-            }));
+        startSignalAndCorruptDisk((context, input) -> {
+          try {
+            return context.receive("go", String.class);
+          } catch (RuntimeException any) {
+            return "without it";
+          }
+        }));
   }
 
   @Test
   void aBranchThatCannotReadFailsNoWorkflow() {
     assertContinuesOnAnotherNode(
-        startSignalAndCorruptDisk(
-            (context, input) ->
-                context
-                    .all(List.<Callable<String>>of(() -> context.receive("go", String.class)))
-                    .getFirst()));
+        startSignalAndCorruptDisk((context, input) ->
+            context
+                .all(List.<Callable<String>>of(() -> context.receive("go", String.class)))
+                .getFirst()));
   }
 
   @Test
   void theResultOfAChildThatCannotBeReadFailsNoParent() {
     TestCluster threeNodes =
-        started(
-            (context, input) -> {
-              var child = context.startChild(CHILD, "c", "quick");
-              context.sleep(SLEEP_DURATION);
-              return child.result();
-            });
+        started((context, input) -> {
+          var child = context.startChild(CHILD, "c", "quick");
+          context.sleep(SLEEP_DURATION);
+          return child.result();
+        });
     corruptLeaderDisk(threeNodes);
 
     assertContinuesOnAnotherNode(threeNodes);

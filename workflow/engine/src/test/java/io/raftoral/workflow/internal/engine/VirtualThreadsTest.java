@@ -153,12 +153,11 @@ class VirtualThreadsTest {
     assertThat(atMostOnceCalls.values()).allMatch(times -> times.get() <= 1);
     assertThat(driver.failures).isEmpty();
     CompletableFuture<Boolean> equal = new CompletableFuture<>();
-    driver.tasks.add(
-        () ->
-            equal.complete(
-                driver.engines.get(0).stateDigest().equals(driver.engines.get(1).stateDigest())
-                    && driver.engines.get(0).status().blockedRuns() == 0
-                    && driver.engines.get(1).status().blockedRuns() == 0));
+    driver.tasks.add(() ->
+        equal.complete(
+            driver.engines.get(0).stateDigest().equals(driver.engines.get(1).stateDigest())
+                && driver.engines.get(0).status().blockedRuns() == 0
+                && driver.engines.get(1).status().blockedRuns() == 0));
     assertThat(equal.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
@@ -364,15 +363,14 @@ class VirtualThreadsTest {
     }
 
     void elect(int newLeader) {
-      tasks.add(
-          () -> {
-            long now = term.incrementAndGet();
-            leader = newLeader;
-            for (int i = 0; i < engines.size(); i++) {
-              engines.get(i).roleChanged(new RoleChange(now, newLeader + 1L, i == newLeader));
-            }
-            applyAll(new Committed.Commands(++index, now, List.of()));
-          });
+      tasks.add(() -> {
+        long now = term.incrementAndGet();
+        leader = newLeader;
+        for (int i = 0; i < engines.size(); i++) {
+          engines.get(i).roleChanged(new RoleChange(now, newLeader + 1L, i == newLeader));
+        }
+        applyAll(new Committed.Commands(++index, now, List.of()));
+      });
     }
 
     /** Announces the types of all engines, and raises the format. */
@@ -432,16 +430,15 @@ class VirtualThreadsTest {
 
       @Override
       public void propose(byte[] command, ProposalListener listener) {
-        tasks.add(
-            () -> {
-              if (leader != node) {
-                listener.refused(ProposalResult.Reason.NOT_LEADER, leader + 1L);
-                return;
-              }
-              long now = term.get();
-              listener.appended(now, ++index);
-              applyAll(new Committed.Commands(index, now, List.of(command)));
-            });
+        tasks.add(() -> {
+          if (leader != node) {
+            listener.refused(ProposalResult.Reason.NOT_LEADER, leader + 1L);
+            return;
+          }
+          long now = term.get();
+          listener.appended(now, ++index);
+          applyAll(new Committed.Commands(index, now, List.of(command)));
+        });
       }
 
       @Override

@@ -31,11 +31,10 @@ class WaitingStepTest {
   }
 
   private String order(WorkflowContext context, String input) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> cluster.step(context, "refund").thenWait().call());
-          return charge(context, input);
-        });
+    return context.saga(saga -> {
+      saga.compensateWith(() -> cluster.step(context, "refund").thenWait().call());
+      return charge(context, input);
+    });
   }
 
   private List<String> waiting() {
@@ -94,15 +93,13 @@ class WaitingStepTest {
   @Test
   void failingAStepThrowsItsLastFailureAndEndsNoLaterWait() {
     var type =
-        RacingCluster.type(
-            (context, input) -> {
-              try {
-                return order(context, input);
-              } catch (SideEffectFailedException failure) {
-                return charge(context, input)
-                    + String.valueOf(failure.getMessage()).contains("504");
-              }
-            });
+        RacingCluster.type((context, input) -> {
+          try {
+            return order(context, input);
+          } catch (SideEffectFailedException failure) {
+            return charge(context, input) + String.valueOf(failure.getMessage()).contains("504");
+          }
+        });
     cluster.run(type);
     cluster.client.failStep("w", "charge");
     cluster.racing.finish();
@@ -138,19 +135,18 @@ class WaitingStepTest {
   void aRetryEndsAllBackoffsOfItsNameAheadOfOtherTimers() {
     cluster.down.add("mail");
     cluster.run(
-        RacingCluster.type(
-            (context, _) ->
-                context
-                    .all(
-                        List.of(0, 1, 2, 3),
-                        index ->
-                            index < 2
-                                ? charge(context, "")
-                                : cluster
-                                    .step(context, index == 2 ? "mail" : "charge")
-                                    .withRetry(RetryPolicy.exponential(2, Duration.ofDays(index)))
-                                    .call())
-                    .toString()));
+        RacingCluster.type((context, _) ->
+            context
+                .all(
+                    List.of(0, 1, 2, 3),
+                    index ->
+                        index < 2
+                            ? charge(context, "")
+                            : cluster
+                                .step(context, index == 2 ? "mail" : "charge")
+                                .withRetry(RetryPolicy.exponential(2, Duration.ofDays(index)))
+                                .call())
+                .toString()));
     assertThat(waiting()).containsExactly("2 charge");
     cluster.calls.clear();
     cluster.down.clear();
@@ -164,11 +160,10 @@ class WaitingStepTest {
   @Test
   void aHandlerMayWait() {
     cluster.run(
-        RacingCluster.type(
-            (context, _) -> {
-              context.onSignal("pay", String.class, value -> charge(context, value));
-              return context.receive("go", String.class);
-            }));
+        RacingCluster.type((context, _) -> {
+          context.onSignal("pay", String.class, value -> charge(context, value));
+          return context.receive("go", String.class);
+        }));
     cluster.racing.signal("pay", "");
     assertThat(waiting()).containsExactly("1 charge");
     cluster.down.clear();
@@ -190,22 +185,16 @@ class WaitingStepTest {
   @Test
   void rejectedAndUncertainFailuresDoNotWait() {
     cluster.run(
-        RacingCluster.type(
-            (context, _) ->
-                cluster
-                    .step(context, "charge")
-                    .withDelivery(Delivery.AT_MOST_ONCE)
-                    .thenWait()
-                    .call()));
+        RacingCluster.type((context, _) ->
+            cluster.step(context, "charge").withDelivery(Delivery.AT_MOST_ONCE).thenWait().call()));
     assertThat(cluster.racing.run().failureMessage()).contains("504");
     cluster.run(
-        RacingCluster.type(
-            (context, _) ->
-                cluster
-                    .step(context, "charge")
-                    .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
-                    .thenWait()
-                    .call()));
+        RacingCluster.type((context, _) ->
+            cluster
+                .step(context, "charge")
+                .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
+                .thenWait()
+                .call()));
     assertThat(cluster.racing.run().failureMessage()).contains("504");
     assertThat(cluster.calls).hasSize(2);
   }
@@ -213,13 +202,12 @@ class WaitingStepTest {
   @Test
   void aTotalTimeoutIsRejected() {
     cluster.run(
-        RacingCluster.type(
-            (context, _) ->
-                cluster
-                    .step(context, "charge")
-                    .thenWait()
-                    .withTotalTimeout(Duration.ofHours(1))
-                    .call()));
+        RacingCluster.type((context, _) ->
+            cluster
+                .step(context, "charge")
+                .thenWait()
+                .withTotalTimeout(Duration.ofHours(1))
+                .call()));
     assertThat(cluster.racing.run().failureMessage()).contains("cannot combine thenWait");
   }
 }

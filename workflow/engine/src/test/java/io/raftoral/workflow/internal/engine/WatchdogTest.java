@@ -83,18 +83,17 @@ class WatchdogTest {
   @Test
   void aLoopThatSpendsItsTimeInEngineMethodsIsReportedAtItsOwnLine() {
     WorkflowEngine engine =
-        startRun(
-            (context, input) -> {
-              while (!released.get()) {
-                try {
-                  // Fails inside the engine, before any operation is recorded.
-                  context.replicated("", String.class, "");
-                } catch (IllegalArgumentException retried) {
-                  Thread.onSpinWait();
-                }
-              }
-              return input;
-            });
+        startRun((context, input) -> {
+          while (!released.get()) {
+            try {
+              // Fails inside the engine, before any operation is recorded.
+              context.replicated("", String.class, "");
+            } catch (IllegalArgumentException retried) {
+              Thread.onSpinWait();
+            }
+          }
+          return input;
+        });
     await().until(() -> !reportedProblems.isEmpty());
     assertThat(reportedProblems.element().message()).contains("WatchdogTest.java:");
     released.set(true);
@@ -109,14 +108,13 @@ class WatchdogTest {
   @Test
   void anEndlessLoopIsReportedWithItsStackAndForgottenWhenItEnds() {
     WorkflowEngine engine =
-        startRun(
-            (context, input) -> {
-              context.now();
-              while (!released.get()) {
-                Thread.onSpinWait();
-              }
-              return input;
-            });
+        startRun((context, input) -> {
+          context.now();
+          while (!released.get()) {
+            Thread.onSpinWait();
+          }
+          return input;
+        });
 
     await().until(() -> engine.status().stuckRuns() == 1);
     RunProblem problem = Objects.requireNonNull(engine.views().replica("w").problem());
@@ -164,15 +162,14 @@ class WatchdogTest {
   @Test
   void aCallThatBlocksOutsideTheEngineIsReported() {
     WorkflowEngine engine =
-        startRun(
-            (context, input) -> {
-              try {
-                latch.await();
-              } catch (InterruptedException stopped) {
-                Thread.currentThread().interrupt();
-              }
-              return input;
-            });
+        startRun((context, input) -> {
+          try {
+            latch.await();
+          } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+          }
+          return input;
+        });
 
     await().until(() -> !reportedProblems.isEmpty());
     assertThat(reportedProblems.element().stack())
@@ -184,18 +181,17 @@ class WatchdogTest {
   @Test
   void slowEffectsAndTimersAreNotReported() {
     WorkflowEngine engine =
-        startRun(
-            (context, input) -> {
-              context.sleep(Duration.ofMillis(4 * STUCK_AFTER_MS));
-              context
-                  .sideEffect(
-                      "slow",
-                      Boolean.class,
-                      effect -> latch.await(4 * STUCK_AFTER_MS, TimeUnit.MILLISECONDS))
-                  .withTimeout(Duration.ofMinutes(10))
-                  .call();
-              return input;
-            });
+        startRun((context, input) -> {
+          context.sleep(Duration.ofMillis(4 * STUCK_AFTER_MS));
+          context
+              .sideEffect(
+                  "slow",
+                  Boolean.class,
+                  effect -> latch.await(4 * STUCK_AFTER_MS, TimeUnit.MILLISECONDS))
+              .withTimeout(Duration.ofMinutes(10))
+              .call();
+          return input;
+        });
     awaitRunEnd(engine);
 
     assertThat(reportedProblems).isEmpty();
@@ -221,11 +217,10 @@ class WatchdogTest {
           }
         };
     WorkflowEngine engine =
-        startRun(
-            (context, _) -> {
-              workflowThread.complete(Thread.currentThread());
-              return context.receive("go", String.class);
-            });
+        startRun((context, _) -> {
+          workflowThread.complete(Thread.currentThread());
+          return context.receive("go", String.class);
+        });
     workflowThread.join();
     var _ =
         engine

@@ -98,11 +98,10 @@ class RaftoralMetricsTest {
       awaitCount(1, "raftoral.log.fsync");
       awaitCount(1, "raftoral.raft.commit");
       assertThat(registry.getMeters())
-          .allSatisfy(
-              meter ->
-                  assertThat(meter.getId().toString())
-                      .as("no tag contains a workflow ID")
-                      .doesNotContain("o-1"));
+          .allSatisfy(meter ->
+              assertThat(meter.getId().toString())
+                  .as("no tag contains a workflow ID")
+                  .doesNotContain("o-1"));
     }
   }
 

@@ -220,12 +220,11 @@ class BacklogIT {
     List<Callable<Integer>> tasks = new ArrayList<>();
     for (int run = 0; run < runs; run++) {
       int number = run;
-      tasks.add(
-          () -> {
-            assertAllAlive();
-            action.accept(number);
-            return number;
-          });
+      tasks.add(() -> {
+        assertAllAlive();
+        action.accept(number);
+        return number;
+      });
     }
     try (ExecutorService threads = Executors.newFixedThreadPool(CLIENT_THREADS)) {
       for (Future<Integer> done : threads.invokeAll(tasks)) {

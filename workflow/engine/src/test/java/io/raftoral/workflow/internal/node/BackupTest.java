@@ -113,10 +113,9 @@ class BackupTest {
         assertThat(client.handle("under way", Integer.class).result()).isEqualTo(23);
         assertThatThrownBy(() -> client.describe("too late")).isInstanceOf(RefusedException.class);
         assertThat(running.converged().nodes())
-            .allSatisfy(
-                node ->
-                    assertThat(node.term())
-                        .isGreaterThan(backup.term() + NewCluster.FENCING_TOKEN_GAP));
+            .allSatisfy(node ->
+                assertThat(node.term())
+                    .isGreaterThan(backup.term() + NewCluster.FENCING_TOKEN_GAP));
       }
     }
     // The second effect ran in both clusters with the same idempotency key.
@@ -199,11 +198,10 @@ class BackupTest {
 
     Queue<String> paid = new ConcurrentLinkedQueue<>();
     WorkflowType<Integer, String> quick =
-        paymentWorkflow(
-            call -> {
-              paid.add(call.workflowId());
-              return Instant.now().toString();
-            });
+        paymentWorkflow(call -> {
+          paid.add(call.workflowId());
+          return Instant.now().toString();
+        });
     try (TestCluster restored = new TestCluster(directory.resolve("new"), 2, quick)) {
       restored.builder("n1").restore(file);
       restored.builder("n2").restore(file);
@@ -228,10 +226,9 @@ class BackupTest {
           .containsSubsequence("bob-1", "bob-2");
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  client.queues().list().stream()
-                      .allMatch(queue -> queue.running() + queue.waiting() == 0));
+          .until(() ->
+              client.queues().list().stream()
+                  .allMatch(queue -> queue.running() + queue.waiting() == 0));
     }
   }
 
@@ -280,10 +277,9 @@ class BackupTest {
       assertThat(client.handle("1", Integer.class).result()).isEqualTo(3);
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(restored.node("n3").health().failure())
-                      .contains("was restored from backup", "join"));
+          .untilAsserted(() ->
+              assertThat(restored.node("n3").health().failure())
+                  .contains("was restored from backup", "join"));
       assertThat(restored.node("n3").health().appliedIndex()).isZero();
 
       Path newer = directory.resolve("newer");

@@ -106,10 +106,8 @@ class BurstIT {
     try (RaftoralClient client = startCluster()) {
       await()
           .atMost(MAX_WAIT)
-          .until(
-              () ->
-                  client.clusterStatus(false).nodes().stream()
-                      .allMatch(node -> node.share() > 0.3));
+          .until(() ->
+              client.clusterStatus(false).nodes().stream().allMatch(node -> node.share() > 0.3));
       List<WorkflowHandle<String>> running =
           startAtOnce(client, LONG, LONG_EFFECTS, ledger.toString());
       await().atMost(MAX_WAIT).until(() -> Files.readAllLines(ledger).size() == LONG_EFFECTS);
@@ -126,11 +124,9 @@ class BurstIT {
       RaftoralClient client, WorkflowType<String, String> type, int count, String input) {
     List<CompletableFuture<WorkflowHandle<String>>> starts =
         IntStream.range(0, count)
-            .mapToObj(
-                i ->
-                    CompletableFuture.supplyAsync(
-                        () -> client.start(type, type.name() + i, input),
-                        Thread::startVirtualThread))
+            .mapToObj(i ->
+                CompletableFuture.supplyAsync(
+                    () -> client.start(type, type.name() + i, input), Thread::startVirtualThread))
             .toList();
     return starts.stream().map(CompletableFuture::join).toList();
   }

@@ -99,11 +99,10 @@ class CatchUpIT {
     kill(followers.getLast());
     sendCommand(wiped, "write");
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(sendCommand(wiped, "digest"))
-                    .isEqualTo(sendCommand(leader, "digest"))
-                    .isNotEmpty());
+        .untilAsserted(() ->
+            assertThat(sendCommand(wiped, "digest"))
+                .isEqualTo(sendCommand(leader, "digest"))
+                .isNotEmpty());
     assertThat(eventually().until(() -> queryNumber(wiped, "installed"), count -> count > 0))
         .isEqualTo(1);
   }
@@ -123,16 +122,15 @@ class CatchUpIT {
               WRITE_INTERVAL_MICROS,
               TimeUnit.MICROSECONDS);
       eventually()
-          .until(
-              () -> {
-                if (load.isDone()) {
-                  throw new AssertionError("a write failed", load.exceptionNow());
-                }
-                long heldLogBytes = queryNumber(leader, "held");
-                maxHeldLogBytes.accumulateAndGet(heldLogBytes, Math::max);
-                return heldLogBytes == 0
-                    && queryNumber(leader, "applied") <= queryNumber(wiped, "applied");
-              });
+          .until(() -> {
+            if (load.isDone()) {
+              throw new AssertionError("a write failed", load.exceptionNow());
+            }
+            long heldLogBytes = queryNumber(leader, "held");
+            maxHeldLogBytes.accumulateAndGet(heldLogBytes, Math::max);
+            return heldLogBytes == 0
+                && queryNumber(leader, "applied") <= queryNumber(wiped, "applied");
+          });
     }
     System.out.printf(
         "Caught up with %d MiB in %d s; %d MiB written meanwhile, at most %d MiB of log held%n",

@@ -106,12 +106,11 @@ class CloseDuringCatchUpTest {
       SimpleMeterRegistry registry = new SimpleMeterRegistry();
       registry
           .config()
-          .onMeterAdded(
-              meter -> {
-                if (meter.getId().getTag("queue") != null) {
-                  blockApplyThread();
-                }
-              });
+          .onMeterAdded(meter -> {
+            if (meter.getId().getTag("queue") != null) {
+              blockApplyThread();
+            }
+          });
       new RaftoralMetrics(node).bindTo(registry);
       cluster.start(leader.name());
       assertThat(blockedThread.get().getStackTrace())
@@ -168,11 +167,10 @@ class CloseDuringCatchUpTest {
     Thread applyThread = blockedThread.get();
     Thread closer =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  cluster.stop(node);
-                  events.add("closed");
-                });
+            .start(() -> {
+              cluster.stop(node);
+              events.add("closed");
+            });
     await().atMost(TestCluster.MAX_WAIT).until(() -> !closer.isAlive() || awaitsWorkers(closer));
     Path state = DataDirectory.statePath(cluster.directory(node.name()));
     assertThatThrownBy(() -> RocksStateStore.open(state).close(), "the store must still be open")

@@ -217,21 +217,20 @@ class ClusterTest {
     Thread.ofPlatform()
         .daemon()
         .name("load-" + name)
-        .start(
-            () -> {
-              try {
-                int count = 0;
-                while (!stop.get()) {
-                  Order order = new Order(name, count);
-                  Receipt receipt = client.start(ORDER, name + "-" + count, order).result();
-                  assertThat(receipt).isEqualTo(new Receipt(name, 3 * count, 3));
-                  count++;
-                }
-                done.complete(count);
-              } catch (RuntimeException | AssertionError e) {
-                done.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            int count = 0;
+            while (!stop.get()) {
+              Order order = new Order(name, count);
+              Receipt receipt = client.start(ORDER, name + "-" + count, order).result();
+              assertThat(receipt).isEqualTo(new Receipt(name, 3 * count, 3));
+              count++;
+            }
+            done.complete(count);
+          } catch (RuntimeException | AssertionError e) {
+            done.completeExceptionally(e);
+          }
+        });
     return done;
   }
 

@@ -60,12 +60,11 @@ class CopiedDirectoryTest {
         for (String other : List.of("n1", "n3")) {
           await()
               .atMost(TestCluster.MAX_WAIT)
-              .untilAsserted(
-                  () ->
-                      assertThat(warnings(cluster.node(other)))
-                          .singleElement()
-                          .asString()
-                          .contains("n2", "copied"));
+              .untilAsserted(() ->
+                  assertThat(warnings(cluster.node(other)))
+                      .singleElement()
+                      .asString()
+                      .contains("n2", "copied"));
         }
         // From here on, the original n2 is needed for a quorum.
         cluster.kill(cluster.node("n3"));
@@ -90,12 +89,11 @@ class CopiedDirectoryTest {
       Files.delete(cluster.directory("n1").resolve("identity"));
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .untilAsserted(
-              () ->
-                  assertThat(warnings(cluster.node("n1")))
-                      .singleElement()
-                      .asString()
-                      .contains("was removed", "backup"));
+          .untilAsserted(() ->
+              assertThat(warnings(cluster.node("n1")))
+                  .singleElement()
+                  .asString()
+                  .contains("was removed", "backup"));
       assertThat(cluster.node("n1").client().start(GREETING, "after", "you").result())
           .isEqualTo("hello you");
     }

@@ -34,19 +34,17 @@ class DivergenceReporterTest {
 
   @Test
   void aReportWhoseSendingThrowsDoesNotBlockLaterOnes() throws InterruptedException {
-    reportTwo(
-        () -> {
-          throw new IllegalStateException("broken by the test");
-        });
+    reportTwo(() -> {
+      throw new IllegalStateException("broken by the test");
+    });
     assertThat(accepted.poll(60, TimeUnit.SECONDS)).isEqualTo("second");
   }
 
   @Test
   void aReportIsRetriedWhileThereIsNoLeader() throws InterruptedException {
-    reportTwo(
-        () ->
-            CompletableFuture.completedFuture(
-                new Answer.Refused(Answer.Refusal.NO_LEADER, "no leader")));
+    reportTwo(() ->
+        CompletableFuture.completedFuture(
+            new Answer.Refused(Answer.Refusal.NO_LEADER, "no leader")));
     assertThat(accepted.poll(60, TimeUnit.SECONDS)).isEqualTo("first");
     assertThat(accepted.poll(60, TimeUnit.SECONDS)).isEqualTo("second");
   }

@@ -58,11 +58,9 @@ class DrainIT {
       assertThat(client.impairedNodes())
           .singleElement()
           .matches(each -> each.node().equals(name) && each.state().equals("drained"));
-      until(
-          () ->
-              isIdle(cluster.node(name))
-                  && cluster.nodes().stream().filter(node -> node.status().share() > 0.4).count()
-                      == 2);
+      until(() ->
+          isIdle(cluster.node(name))
+              && cluster.nodes().stream().filter(node -> node.status().share() > 0.4).count() == 2);
       assertThat(cluster.node(name).client().start(WHERE, "a", "").result()).isNotEqualTo(name);
 
       client.undrainNode(name);

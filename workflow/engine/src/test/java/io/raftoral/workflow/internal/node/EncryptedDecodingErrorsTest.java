@@ -111,19 +111,18 @@ class EncryptedDecodingErrorsTest {
                 text,
                 "reject",
                 "query reject of a failed: java.lang.IllegalArgumentException: " + text)
-            .forEach(
-                (query, message) -> {
-                  for (RaftoralClient client : List.of(keyed, keyed.strict(), node.client())) {
-                    var refused =
-                        assertThrows(RefusedException.class, () -> client.query("a", query, json));
-                    assertThat(refused).hasMessage(message).hasNoCause();
-                    assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST);
-                    assertThat(RefusalDetail.of(refused)).isEqualTo(RefusalDetail.NONE);
-                  }
-                  assertThatThrownBy(() -> keyless.query("a", query, copied))
-                      .hasMessageContaining("encrypted (key k")
-                      .hasMessageNotContaining("4111");
-                });
+            .forEach((query, message) -> {
+              for (RaftoralClient client : List.of(keyed, keyed.strict(), node.client())) {
+                var refused =
+                    assertThrows(RefusedException.class, () -> client.query("a", query, json));
+                assertThat(refused).hasMessage(message).hasNoCause();
+                assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST);
+                assertThat(RefusalDetail.of(refused)).isEqualTo(RefusalDetail.NONE);
+              }
+              assertThatThrownBy(() -> keyless.query("a", query, copied))
+                  .hasMessageContaining("encrypted (key k")
+                  .hasMessageNotContaining("4111");
+            });
         assertThatThrownBy(() -> node.client().query("a", "giveUp", json))
             .isExactlyInstanceOf(RequestOutcomeUnknownException.class)
             .hasMessage(text);
@@ -156,12 +155,11 @@ class EncryptedDecodingErrorsTest {
       for (String value :
           List.of("\"x4111111111111111\"", "x4111111111111111", "4111111111111111")) {
         String copied = Envelopes.of(codec).seal(value);
-        requests.forEach(
-            request ->
-                softly
-                    .assertThatThrownBy(() -> request.accept(copied))
-                    .message()
-                    .doesNotContain("41111111"));
+        requests.forEach(request ->
+            softly
+                .assertThatThrownBy(() -> request.accept(copied))
+                .message()
+                .doesNotContain("41111111"));
       }
       softly.assertAll();
 

@@ -122,10 +122,8 @@ class EncryptedRequestsTest {
         .isEqualTo("Ada");
     assertThat(client.start(TYPE, "o", order, signalled.withIdReuse(IdReuse.IF_ENDED)).result())
         .isEqualTo("Ada");
-    assertThatThrownBy(
-            () ->
-                client.start(
-                    TYPE, "o", new Order("Bob", 1), StartOptions.DEFAULT.withHeader("a", "b")))
+    assertThatThrownBy(() ->
+            client.start(TYPE, "o", new Order("Bob", 1), StartOptions.DEFAULT.withHeader("a", "b")))
         .hasMessageContaining("with another input");
   }
 
@@ -136,11 +134,10 @@ class EncryptedRequestsTest {
     keys.set(OLD.withEncrypting("k2", new byte[16]));
     client.schedules().create("s", daily, TYPE, new Order("Ada", 1), ScheduleOptions.DEFAULT);
     client.schedules().put("s", daily, TYPE, new Order("Ada", 1), ScheduleOptions.DEFAULT);
-    assertThatThrownBy(
-            () ->
-                client
-                    .schedules()
-                    .create("s", daily, TYPE, new Order("Bob", 1), ScheduleOptions.DEFAULT))
+    assertThatThrownBy(() ->
+            client
+                .schedules()
+                .create("s", daily, TYPE, new Order("Bob", 1), ScheduleOptions.DEFAULT))
         .hasMessageContaining("already exists");
   }
 
@@ -154,9 +151,8 @@ class EncryptedRequestsTest {
     assertThat(client.list(all.where("tenant", Comparison.EQUAL, "\"blue\"")).runs()).hasSize(1);
     assertThat(client.search(RunSearch.ALL).matches())
         .singleElement()
-        .satisfies(
-            match ->
-                assertThat(match.values()).containsExactlyEntriesOf(Map.of("tenant", "\"blue\"")));
+        .satisfies(match ->
+            assertThat(match.values()).containsExactlyEntriesOf(Map.of("tenant", "\"blue\"")));
   }
 
   @Test

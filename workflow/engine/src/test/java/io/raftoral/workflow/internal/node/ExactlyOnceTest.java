@@ -117,13 +117,11 @@ class ExactlyOnceTest {
     public CompletableFuture<byte[]> request(byte[] body, Duration timeout) {
       boolean lost = requestCount.getAndIncrement() % 2 == 0;
       return node.request(body, timeout)
-          .thenCompose(
-              answer ->
-                  lost
-                      ? CompletableFuture.failedFuture(
-                          new RequestFailedException(
-                              Reason.CONNECTION_LOST, "cut by the test", true))
-                      : CompletableFuture.completedFuture(answer));
+          .thenCompose(answer ->
+              lost
+                  ? CompletableFuture.failedFuture(
+                      new RequestFailedException(Reason.CONNECTION_LOST, "cut by the test", true))
+                  : CompletableFuture.completedFuture(answer));
     }
 
     @Override

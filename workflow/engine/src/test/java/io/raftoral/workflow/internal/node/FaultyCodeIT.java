@@ -126,10 +126,9 @@ class FaultyCodeIT {
     nodes.values().forEach(node -> assertThat(node.sendCommand("problems")).isEqualTo("[]"));
     client = RaftoralClient.connect(ClientOptions.of(List.copyOf(peers.values())));
     await()
-        .until(
-            () ->
-                statuses().stream().filter(node -> node.share() > 0.2).count()
-                    == (everyNodeOwns ? size : 1));
+        .until(() ->
+            statuses().stream().filter(node -> node.share() > 0.2).count()
+                == (everyNodeOwns ? size : 1));
     assertOtherWorkContinues();
   }
 
@@ -183,13 +182,11 @@ class FaultyCodeIT {
 
     loops.forEach(loop -> loop.terminate("it loops"));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(statuses())
-                    .allSatisfy(
-                        node ->
-                            assertThat(node.warnings())
-                                .anyMatch(warning -> warning.contains("leaked threads"))));
+        .untilAsserted(() ->
+            assertThat(statuses())
+                .allSatisfy(node ->
+                    assertThat(node.warnings())
+                        .anyMatch(warning -> warning.contains("leaked threads"))));
     assertThat(node("n1").sendCommand("problems"))
         .contains("leaked-threads", "FaultyCodeNode.java");
     assertThat(node("n1").sendCommand("available")).isEqualTo("true");
@@ -237,10 +234,8 @@ class FaultyCodeIT {
         } else if (loopLocation.equals("validator")) {
           updates.add(
               Thread.ofPlatform()
-                  .start(
-                      () ->
-                          assertThatThrownBy(() -> loop.update("go", String.class, ""))
-                              .isNotNull()));
+                  .start(() ->
+                      assertThatThrownBy(() -> loop.update("go", String.class, "")).isNotNull()));
         }
       }
       await().alias(loopLocation).until(() -> node.spinning() >= 2);
@@ -271,11 +266,10 @@ class FaultyCodeIT {
         .hasMessageContaining("timed out");
     assertThat(nodes.values().stream().mapToInt(NodeProcess::spinning).sum()).isEqualTo(1);
     await()
-        .until(
-            () ->
-                statuses().stream()
-                    .flatMap(node -> node.warnings().stream())
-                    .anyMatch(warning -> warning.contains("\"loops\"")));
+        .until(() ->
+            statuses().stream()
+                .flatMap(node -> node.warnings().stream())
+                .anyMatch(warning -> warning.contains("\"loops\"")));
     assertThat(run.query("fine", String.class)).isEqualTo("fine");
     assertOtherWorkContinues();
   }
@@ -296,10 +290,9 @@ class FaultyCodeIT {
 
     node(name).sendCommand("release");
     await()
-        .until(
-            () ->
-                node(name).sendCommand("problems").equals("[]")
-                    && (!everyNodeOwns || status(name).share() > 0.2));
+        .until(() ->
+            node(name).sendCommand("problems").equals("[]")
+                && (!everyNodeOwns || status(name).share() > 0.2));
     assertOtherWorkContinues();
   }
 

@@ -73,16 +73,15 @@ class FullDiskTest {
     assertThat(client().start(ECHO, "after", 7).result()).isEqualTo(7);
     await()
         .atMost(TestCluster.MAX_WAIT)
-        .untilAsserted(
-            () -> {
-              NodeStatus now =
-                  client().clusterStatus().nodes().stream()
-                      .filter(node -> node.node().equals(full.node()))
-                      .findFirst()
-                      .orElseThrow();
-              assertThat(now.freeDiskBytes()).isEqualTo(20 * MIB);
-              assertThat(now.warnings()).singleElement().asString().contains("20 MiB of disk left");
-            });
+        .untilAsserted(() -> {
+          NodeStatus now =
+              client().clusterStatus().nodes().stream()
+                  .filter(node -> node.node().equals(full.node()))
+                  .findFirst()
+                  .orElseThrow();
+          assertThat(now.freeDiskBytes()).isEqualTo(20 * MIB);
+          assertThat(now.warnings()).singleElement().asString().contains("20 MiB of disk left");
+        });
   }
 
   @Test
@@ -110,13 +109,12 @@ class FullDiskTest {
 
     await()
         .atMost(TestCluster.MAX_WAIT)
-        .untilAsserted(
-            () ->
-                assertThat(leader().warnings())
-                    .singleElement()
-                    .asString()
-                    .contains(
-                        "1 MiB", "finished runs are kept forever, 100 so far", "set a retention"));
+        .untilAsserted(() ->
+            assertThat(leader().warnings())
+                .singleElement()
+                .asString()
+                .contains(
+                    "1 MiB", "finished runs are kept forever, 100 so far", "set a retention"));
   }
 
   @Test
@@ -138,15 +136,13 @@ class FullDiskTest {
     AtomicInteger tries = new AtomicInteger();
     await()
         .atMost(TestCluster.MAX_WAIT)
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(
-                        () -> client().start(ECHO, "refused-" + tries.incrementAndGet(), 1))
-                    .isInstanceOfSatisfying(
-                        RefusedException.class,
-                        refused ->
-                            assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
-                    .hasMessageContaining("20 MiB of disk left"));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> client().start(ECHO, "refused-" + tries.incrementAndGet(), 1))
+                .isInstanceOfSatisfying(
+                    RefusedException.class,
+                    refused ->
+                        assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
+                .hasMessageContaining("20 MiB of disk left"));
 
     freeMib.replaceAll((name, free) -> 10_000L);
     await().atMost(TestCluster.MAX_WAIT).until(() -> leader().warnings().isEmpty());

@@ -97,14 +97,13 @@ class GracefulShutdownTest {
       leader.transferLeadership();
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .untilAsserted(
-              () -> {
-                NodeHealth health = leader.health();
-                assertThat(health.term()).isGreaterThan(term);
-                assertThat(health.leader()).isNotNull();
-                assertThat(health.caughtUp()).isTrue();
-                assertThat(health.failure()).isNull();
-              });
+          .untilAsserted(() -> {
+            NodeHealth health = leader.health();
+            assertThat(health.term()).isGreaterThan(term);
+            assertThat(health.leader()).isNotNull();
+            assertThat(health.caughtUp()).isTrue();
+            assertThat(health.failure()).isNull();
+          });
       assertThat(leader.client().start(GREETING, "after", "you").result()).isEqualTo("hello you");
     }
   }

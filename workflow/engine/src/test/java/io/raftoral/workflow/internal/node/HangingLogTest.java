@@ -66,15 +66,14 @@ class HangingLogTest {
       RaftoralNode any = cluster.leader();
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .until(
-              () ->
-                  any.client()
-                      .clusterStatus()
-                      .nodes()
-                      .getFirst()
-                      .warnings()
-                      .toString()
-                      .contains("its log output has been stalled"));
+          .until(() ->
+              any.client()
+                  .clusterStatus()
+                  .nodes()
+                  .getFirst()
+                  .warnings()
+                  .toString()
+                  .contains("its log output has been stalled"));
       cluster.stop(cluster.leader());
       assertThat(cluster.leader().client().start(GREETING, "last", "you").result())
           .isEqualTo("hello you");

@@ -75,11 +75,10 @@ class HeapExhaustionIT {
 
     public static void main(String[] args) throws InterruptedException {
       Thread.currentThread()
-          .setUncaughtExceptionHandler(
-              (_, e) -> {
-                e.printStackTrace();
-                System.exit(1);
-              });
+          .setUncaughtExceptionHandler((_, e) -> {
+            e.printStackTrace();
+            System.exit(1);
+          });
       if (args[0].equals("node")) {
         runNode(Path.of(args[1]), args[2]);
       } else {

@@ -80,21 +80,18 @@ class IdleLoopIT {
         for (int each = 0; each < SENDERS; each++) {
           int sender = each;
           sent.add(
-              senders.submit(
-                  () -> {
-                    Random random = new Random(sender);
-                    for (int item = sender; item < ITEMS; item += SENDERS) {
-                      StartOptions options =
-                          StartOptions.DEFAULT
-                              .withIdReuse(IdReuse.IF_ENDED)
-                              .withSignal("add", item);
-                      client.with(options).start(Batcher::run, "b" + sender % ids, idleMs);
-                      // The pauses aim the signals at the idle timeout. The result must not depend
-                      // on them.
-                      LockSupport.parkNanos(
-                          TimeUnit.MILLISECONDS.toNanos(random.nextInt(maxPauseMs + 1)));
-                    }
-                  }));
+              senders.submit(() -> {
+                Random random = new Random(sender);
+                for (int item = sender; item < ITEMS; item += SENDERS) {
+                  StartOptions options =
+                      StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED).withSignal("add", item);
+                  client.with(options).start(Batcher::run, "b" + sender % ids, idleMs);
+                  // The pauses aim the signals at the idle timeout. The result must not depend
+                  // on them.
+                  LockSupport.parkNanos(
+                      TimeUnit.MILLISECONDS.toNanos(random.nextInt(maxPauseMs + 1)));
+                }
+              }));
         }
         for (Future<?> each : sent) {
           each.get();

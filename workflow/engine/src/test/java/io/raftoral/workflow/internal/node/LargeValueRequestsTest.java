@@ -134,11 +134,10 @@ class LargeValueRequestsTest {
           Map<String, Order> expected = new TreeMap<>(orders);
           expected
               .values()
-              .removeIf(
-                  each ->
-                      !(kind == 0
-                          ? each.tagged() && each.notes().equals(LARGE)
-                          : each.customer().equals("ann")));
+              .removeIf(each ->
+                  !(kind == 0
+                      ? each.tagged() && each.notes().equals(LARGE)
+                      : each.customer().equals("ann")));
           assertThat(found).containsExactlyInAnyOrderElementsOf(expected.keySet());
         }
       }

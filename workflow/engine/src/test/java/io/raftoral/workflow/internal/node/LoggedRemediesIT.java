@@ -64,10 +64,9 @@ class LoggedRemediesIT {
       var _ = node.client().search(RunSearch.ALL.withFailure("HTTP 500"));
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(log.toString(UTF_8))
-                      .contains("write #", "past its timeout", "workflow terminate"));
+          .untilAsserted(() ->
+              assertThat(log.toString(UTF_8))
+                  .contains("write #", "past its timeout", "workflow terminate"));
       node.client().terminate("a", "overdue");
       assertThat(node.client().describe("a").summary().status()).isEqualTo(RunStatus.TERMINATED);
     } finally {

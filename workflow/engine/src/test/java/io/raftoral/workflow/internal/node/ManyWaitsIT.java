@@ -73,12 +73,11 @@ class ManyWaitsIT {
       AtomicInteger started = new AtomicInteger();
       List<CompletableFuture<Integer>> results =
           IntStream.range(0, CHAINS)
-              .mapToObj(
-                  i ->
-                      queued
-                          .startAsync(ECHO, "echo-" + i % RUNS, i % RUNS)
-                          .whenComplete((_, _) -> started.incrementAndGet())
-                          .thenCompose(run -> run.resultAsync(LONG)))
+              .mapToObj(i ->
+                  queued
+                      .startAsync(ECHO, "echo-" + i % RUNS, i % RUNS)
+                      .whenComplete((_, _) -> started.incrementAndGet())
+                      .thenCompose(run -> run.resultAsync(LONG)))
               .toList();
       await().atMost(LONG).until(() -> started.get() == CHAINS);
       assertThat(results.stream().filter(CompletableFuture::isDone).findAny()).isEmpty();
@@ -105,10 +104,8 @@ class ManyWaitsIT {
       WorkflowHandle<Integer> run = client.start(ORDER, "order", 0);
       var results =
           IntStream.range(0, THREADS)
-              .mapToObj(
-                  _ ->
-                      CompletableFuture.supplyAsync(
-                          () -> run.result(LONG), Thread::startVirtualThread))
+              .mapToObj(_ ->
+                  CompletableFuture.supplyAsync(() -> run.result(LONG), Thread::startVirtualThread))
               .toList();
 
       for (int leases = 0; leases < 3; leases++) {

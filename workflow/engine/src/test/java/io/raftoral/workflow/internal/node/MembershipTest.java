@@ -55,12 +55,10 @@ class MembershipTest {
     await(node + " is " + String.join(" or ", roles))
         .atMost(60, TimeUnit.SECONDS)
         .ignoreExceptions()
-        .until(
-            () ->
-                client.clusterStatus().nodes().stream()
-                    .anyMatch(
-                        status ->
-                            status.node().equals(node) && List.of(roles).contains(status.role())));
+        .until(() ->
+            client.clusterStatus().nodes().stream()
+                .anyMatch(status ->
+                    status.node().equals(node) && List.of(roles).contains(status.role())));
   }
 
   @Test
@@ -130,11 +128,10 @@ class MembershipTest {
             .atMost(TestCluster.MAX_WAIT)
             .ignoreExceptionsMatching(
                 refused -> refused instanceof RefusedException refusal && refusal.retryable())
-            .until(
-                () -> {
-                  cluster.node("n2").transferLeadership();
-                  return joined.status().active();
-                });
+            .until(() -> {
+              cluster.node("n2").transferLeadership();
+              return joined.status().active();
+            });
 
         if (withoutItsData) {
           try (var files = Files.walk(cluster.directory("n3"))) {
@@ -206,12 +203,11 @@ class MembershipTest {
 
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> follower.client().clusterStatus())
-                      .isInstanceOf(NodeStoppedException.class)
-                      .hasMessageContaining(follower.name() + " was removed from cluster")
-                      .hasMessageContaining(cluster.address(cluster.leader().name())));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> follower.client().clusterStatus())
+                  .isInstanceOf(NodeStoppedException.class)
+                  .hasMessageContaining(follower.name() + " was removed from cluster")
+                  .hasMessageContaining(cluster.address(cluster.leader().name())));
       assertThat(client.start(TWICE, "after", 21).result()).isEqualTo(42);
     }
   }
@@ -243,12 +239,11 @@ class MembershipTest {
 
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> client.removeNode(alive.name()))
-                      .isInstanceOf(RefusedException.class)
-                      .hasMessageContaining("there would be no majority")
-                      .hasMessageContaining(dead.name()));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.removeNode(alive.name()))
+                  .isInstanceOf(RefusedException.class)
+                  .hasMessageContaining("there would be no majority")
+                  .hasMessageContaining(dead.name()));
       assertThatThrownBy(() -> client.removeNode("n9")).hasMessageContaining("no node is named n9");
       assertThatThrownBy(() -> client.addNode("n1", fourthAddress))
           .hasMessageContaining("n1 is a member at");
@@ -256,11 +251,8 @@ class MembershipTest {
           .hasMessageContaining("address of n1");
       assertThatThrownBy(() -> client.addNode("n 4", fourthAddress))
           .isInstanceOf(ConfigurationException.class);
-      assertThatThrownBy(
-              () ->
-                  joining(cluster, "n4", fourthAddress)
-                      .clientTimeout(Duration.ofSeconds(1))
-                      .start())
+      assertThatThrownBy(() ->
+              joining(cluster, "n4", fourthAddress).clientTimeout(Duration.ofSeconds(1)).start())
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining("raftoral cluster add n4=" + fourthAddress);
     }

@@ -163,19 +163,17 @@ class NodeAccessTest extends RequestServerFixture {
     for (boolean strict : List.of(false, true)) {
       List<String> rows = new ArrayList<>();
       requests()
-          .forEach(
-              (name, request) ->
-                  rows.add(
-                      name
-                          + ": "
-                          + callers.entrySet().stream()
-                              .filter(
-                                  caller ->
-                                      executes(
-                                          caller.getValue(),
-                                          strict ? new Request.Strict(request) : request))
-                              .map(Map.Entry::getKey)
-                              .collect(Collectors.joining(" "))));
+          .forEach((name, request) ->
+              rows.add(
+                  name
+                      + ": "
+                      + callers.entrySet().stream()
+                          .filter(caller ->
+                              executes(
+                                  caller.getValue(),
+                                  strict ? new Request.Strict(request) : request))
+                          .map(Map.Entry::getKey)
+                          .collect(Collectors.joining(" "))));
       assertThat(rows).containsExactlyInAnyOrderElementsOf(ALLOWED.lines().toList());
     }
     assertThat(requests().values()).noneMatch(request -> executes(null, request));
@@ -223,20 +221,19 @@ class NodeAccessTest extends RequestServerFixture {
   @Test
   void everyChangeAndExportIsLoggedWithTheCertificate() {
     requests()
-        .forEach(
-            (name, request) -> {
-              events.clear();
-              if (!executes(client("operator"), request)
-                  || request instanceof Request.Command
-                  || name.matches(
-                      "AcceptBuild|EraseValues|ReadExport|TakeBackup|History|ListRuns|Search|Replicas .*")) {
-                assertThat(entries())
-                    .as(name)
-                    .singleElement()
-                    .asString()
-                    .startsWith("urn:raftoral:c:client:operator asks n1");
-              }
-            });
+        .forEach((name, request) -> {
+          events.clear();
+          if (!executes(client("operator"), request)
+              || request instanceof Request.Command
+              || name.matches(
+                  "AcceptBuild|EraseValues|ReadExport|TakeBackup|History|ListRuns|Search|Replicas .*")) {
+            assertThat(entries())
+                .as(name)
+                .singleElement()
+                .asString()
+                .startsWith("urn:raftoral:c:client:operator asks n1");
+          }
+        });
   }
 
   @Test
@@ -328,9 +325,8 @@ class NodeAccessTest extends RequestServerFixture {
 
   private List<String> entries() {
     return events.stream()
-        .map(
-            event ->
-                MessageFormatter.basicArrayFormat(event.getMessage(), event.getArgumentArray()))
+        .map(event ->
+            MessageFormatter.basicArrayFormat(event.getMessage(), event.getArgumentArray()))
         .toList();
   }
 
@@ -358,11 +354,10 @@ class NodeAccessTest extends RequestServerFixture {
     Map<String, Request> all = new TreeMap<>();
     subtypes(Request.class)
         .filter(type -> type != Request.Strict.class)
-        .forEach(
-            type ->
-                all.put(
-                    type.getSimpleName(),
-                    (Request) Objects.requireNonNull(sample(type), type.getName())));
+        .forEach(type ->
+            all.put(
+                type.getSimpleName(),
+                (Request) Objects.requireNonNull(sample(type), type.getName())));
     String completion = new CompletionToken("w", "approval", new UUID(1, 2)).signal();
     all.put("AskCluster brief", new Request.AskCluster(true));
     all.put("AskNode brief", new Request.AskNode(true));

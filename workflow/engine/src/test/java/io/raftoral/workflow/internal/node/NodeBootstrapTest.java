@@ -105,10 +105,9 @@ class NodeBootstrapTest {
   private void assertAllHaveTheRun() {
     nodes
         .values()
-        .forEach(
-            node ->
-                assertThat(node.client().describe("paid").summary().status())
-                    .isEqualTo(RunStatus.COMPLETED));
+        .forEach(node ->
+            assertThat(node.client().describe("paid").summary().status())
+                .isEqualTo(RunStatus.COMPLETED));
   }
 
   @Test
@@ -125,13 +124,12 @@ class NodeBootstrapTest {
     node("n3").kill();
     List.of("n1", "n2").forEach(this::wipe);
     List.of("n1", "n2")
-        .forEach(
-            name ->
-                start(
-                    builder(name)
-                        .peers(peers)
-                        .bootstrap(BootstrapPolicy.MAJORITY)
-                        .bootstrapWait(DEADLINE)));
+        .forEach(name ->
+            start(
+                builder(name)
+                    .peers(peers)
+                    .bootstrap(BootstrapPolicy.MAJORITY)
+                    .bootstrapWait(DEADLINE)));
     await().atMost(DEADLINE).until(() -> RosterFile.read(root.resolve("n1")).revision() > 0);
     start(builder("n3").peers(peers));
     assertAllHaveTheRun();
@@ -147,10 +145,9 @@ class NodeBootstrapTest {
     List.of("n2", "n3").forEach(name -> start(builder(name).join(peers)));
     await()
         .atMost(DEADLINE)
-        .untilAsserted(
-            () ->
-                assertThat(wronglyBootstrappedNode.health().failure())
-                    .contains("bootstrapped a second cluster"));
+        .untilAsserted(() ->
+            assertThat(wronglyBootstrappedNode.health().failure())
+                .contains("bootstrapped a second cluster"));
     wronglyBootstrappedNode.close();
     assertThatThrownBy(() -> start(builder("n1").peers(peers)))
         .hasMessageContaining("bootstrapped a second cluster");
@@ -287,19 +284,17 @@ class NodeBootstrapTest {
       // A learner forwards the locator's read to its leader, which the wrong address must not hide.
       await()
           .atMost(DEADLINE)
-          .until(
-              () -> {
-                first.transferLeadership();
-                return "n2".equals(first.status().leader());
-              });
+          .until(() -> {
+            first.transferLeadership();
+            return "n2".equals(first.status().leader());
+          });
       try (RaftoralNode _ =
           staging.apply("n3").join(stagingPeers).addresses("n1=" + address("n1")).start()) {
         await()
             .atMost(DEADLINE)
-            .untilAsserted(
-                () ->
-                    assertThat(node("n1").health().problems().toString())
-                        .contains("two clusters", "other addresses"));
+            .untilAsserted(() ->
+                assertThat(node("n1").health().problems().toString())
+                    .contains("two clusters", "other addresses"));
         assertAllHaveTheRun();
       }
     }

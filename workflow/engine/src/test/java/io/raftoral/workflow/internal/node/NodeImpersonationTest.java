@@ -90,11 +90,10 @@ class NodeImpersonationTest {
         // Genuine reports are accepted: every node has announced itself and owns workflows.
         await()
             .atMost(TestCluster.MAX_WAIT)
-            .until(
-                () ->
-                    node.client().clusterStatus().nodes().stream()
-                        .map(NodeStatus::share)
-                        .allMatch(share -> share > 0));
+            .until(() ->
+                node.client().clusterStatus().nodes().stream()
+                    .map(NodeStatus::share)
+                    .allMatch(share -> share > 0));
         assertThat(node.client().start(GREETING, "a", "you").result()).isEqualTo("hello you");
 
         Security client = security(authority, CertificateIdentity.client("shop", "mia"));

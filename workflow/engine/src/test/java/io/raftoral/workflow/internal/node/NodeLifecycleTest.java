@@ -85,10 +85,9 @@ class NodeLifecycleTest {
     assertThat(node.client().start(TWICE, "a", 1).result()).isEqualTo(2);
     Thread first = Thread.ofPlatform().start(node::close);
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(node.client()::clusterStatus)
-                    .isInstanceOf(NodeStoppedException.class));
+        .untilAsserted(() ->
+            assertThatThrownBy(node.client()::clusterStatus)
+                .isInstanceOf(NodeStoppedException.class));
     closing.complete(node);
     listenerHasClosed.join();
 
@@ -96,11 +95,10 @@ class NodeLifecycleTest {
     Thread second =
         Thread.ofPlatform()
             .name("n1-shutdown")
-            .start(
-                () -> {
-                  node.close();
-                  returnedAfterRelease.complete(release.isDone());
-                });
+            .start(() -> {
+              node.close();
+              returnedAfterRelease.complete(release.isDone());
+            });
     await().until(() -> !second.isAlive() || second.getState() == Thread.State.WAITING);
     release.complete(true);
 

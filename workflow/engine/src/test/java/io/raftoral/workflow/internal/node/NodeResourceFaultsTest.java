@@ -65,11 +65,10 @@ class NodeResourceFaultsTest {
 
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .untilAsserted(
-              () ->
-                  assertThat(node.health().problems())
-                      .extracting(NodeProblem::kind)
-                      .contains("corrupt-state"));
+          .untilAsserted(() ->
+              assertThat(node.health().problems())
+                  .extracting(NodeProblem::kind)
+                  .contains("corrupt-state"));
       assertThat(node.client().clusterStatus().nodes().getFirst().warnings())
           .anyMatch(warning -> warning.contains("move the directory aside"));
     }

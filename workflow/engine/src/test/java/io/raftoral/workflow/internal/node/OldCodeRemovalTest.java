@@ -86,10 +86,9 @@ class OldCodeRemovalTest {
       cluster.start("n3");
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> client.list(NEEDS_OLD_CODE))
-                      .hasMessageContaining("on node n3"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.list(NEEDS_OLD_CODE))
+                  .hasMessageContaining("on node n3"));
       assertThatThrownBy(() -> client.search(RunSearch.ALL.withFilter(NEEDS_OLD_CODE)))
           .hasMessageContaining("on node n3");
     }

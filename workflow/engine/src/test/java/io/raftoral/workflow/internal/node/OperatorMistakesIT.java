@@ -163,25 +163,22 @@ class OperatorMistakesIT {
     assertThatThrownBy(() -> start(oneOfThree("n1")))
         .hasMessageContainingAll("Keep this directory", "second cluster", "cluster add", "join");
     List<String> added = List.of("n2", "n3");
-    added.forEach(
-        name ->
-            start(
-                oneOfThree(name)
-                    .bootstrap(requiresAll ? BootstrapPolicy.ALL : BootstrapPolicy.MAJORITY)));
+    added.forEach(name ->
+        start(
+            oneOfThree(name)
+                .bootstrap(requiresAll ? BootstrapPolicy.ALL : BootstrapPolicy.MAJORITY)));
 
     if (requiresAll) {
       startAlone();
-      added.forEach(
-          name ->
-              eventually(() -> assertThat(node(name).health().failure()).contains("cluster add")));
+      added.forEach(name ->
+          eventually(() -> assertThat(node(name).health().failure()).contains("cluster add")));
     } else {
       added.forEach(name -> node(name).client().start(PING, "second-cluster", "").result());
       startAlone();
       for (String name : ALL) {
-        eventually(
-            () ->
-                assertThat(node(name).health().problems().toString())
-                    .contains("two clusters", "aside", "join"));
+        eventually(() ->
+            assertThat(node(name).health().problems().toString())
+                .contains("two clusters", "aside", "join"));
       }
     }
 
@@ -223,10 +220,8 @@ class OperatorMistakesIT {
 
     node("n3").close();
     try (RaftoralNode _ = staging.start()) {
-      eventually(
-          () ->
-              assertThat(node("n1").status().warnings().toString())
-                  .contains("n3 is not connected"));
+      eventually(() ->
+          assertThat(node("n1").status().warnings().toString()).contains("n3 is not connected"));
       order("n1");
       moveAside("n3");
       start(oneOfThree("n3"));
@@ -261,10 +256,9 @@ class OperatorMistakesIT {
   }
 
   private void followTheAdviceOfTheRefusedThirdNode() throws IOException {
-    eventually(
-        () ->
-            assertThat(node("n3").status().warnings().toString())
-                .contains("directory aside, and start it with join"));
+    eventually(() ->
+        assertThat(node("n3").status().warnings().toString())
+            .contains("directory aside, and start it with join"));
     assertThat(node("n3").health().leader()).isNull();
     joinWithANewDirectory("n3");
     assertExactLedger();

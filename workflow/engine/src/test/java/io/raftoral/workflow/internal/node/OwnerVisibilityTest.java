@@ -43,12 +43,11 @@ class OwnerVisibilityTest {
         // Workflows may still move from one node to another.
         await()
             .atMost(TestCluster.MAX_WAIT)
-            .untilAsserted(
-                () ->
-                    assertThat(client.replicas(id))
-                        .filteredOn(replica -> replica.state() == RunReplica.State.ACTIVE)
-                        .extracting(RunReplica::node)
-                        .containsExactly(node.client().describe(id).owner()));
+            .untilAsserted(() ->
+                assertThat(client.replicas(id))
+                    .filteredOn(replica -> replica.state() == RunReplica.State.ACTIVE)
+                    .extracting(RunReplica::node)
+                    .containsExactly(node.client().describe(id).owner()));
       }
       owners.add(String.valueOf(client.describe(id).owner()));
     }

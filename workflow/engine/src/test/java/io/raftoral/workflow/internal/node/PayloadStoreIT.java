@@ -186,9 +186,8 @@ class PayloadStoreIT {
                   await()
                       .atMost(MAX_WAIT)
                       .pollInterval(Duration.ofMillis(250))
-                      .ignoreExceptionsMatching(
-                          failed ->
-                              failed instanceof RefusedException refused && refused.retryable())
+                      .ignoreExceptionsMatching(failed ->
+                          failed instanceof RefusedException refused && refused.retryable())
                       .until(() -> tasks.complete(id, json), _ -> true),
               Thread::startVirtualThread);
       assertThatThrownBy(() -> run.result(limit.plusSeconds(2)))

@@ -359,9 +359,8 @@ class PlaintextLeakTest {
       cluster.leader().client().start(WAITING, "w", "a").signal("go", "1");
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .until(
-              () ->
-                  "\"1a\"".equals(cluster.leader().client().describe("w").variables().get("got")));
+          .until(() ->
+              "\"1a\"".equals(cluster.leader().client().describe("w").variables().get("got")));
       for (ValueCodec codec :
           List.of(AesGcm.of(EncryptionKeys.NONE.withDecrypting("k1", new byte[32])), CODEC)) {
         cluster.others = (node, builder) -> builder.valueCodec(codec);

@@ -174,16 +174,14 @@ class QuarantineIT {
       Files.createFile(directory.resolve("fixed"));
       await()
           .atMost(MAX_WAIT)
-          .until(
-              () ->
-                  !client.retry("poison").isEmpty()
-                      && client.describe("poison").summary().status().ended());
+          .until(() ->
+              !client.retry("poison").isEmpty()
+                  && client.describe("poison").summary().status().ended());
       assertThat(client.handle("poison", String.class).result(MAX_WAIT)).isEqualTo("done 0");
       await()
           .atMost(MAX_WAIT)
-          .until(
-              () ->
-                  warnings(client).stream().noneMatch(warning -> warning.contains("quarantined")));
+          .until(() ->
+              warnings(client).stream().noneMatch(warning -> warning.contains("quarantined")));
     }
   }
 

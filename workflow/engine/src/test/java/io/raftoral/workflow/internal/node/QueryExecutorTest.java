@@ -100,15 +100,14 @@ class QueryExecutorTest {
         };
     assertRefused(query("order", "a", SHORT_MS, blocks), Refusal.BAD_REQUEST, "timed out");
     await()
-        .until(
-            () ->
-                query(
-                        "order",
-                        "a",
-                        LONG_MS,
-                        () -> Thread.interrupted() ? RequestThreads.OVERLOADED : OK)
-                    .join()
-                    .equals(OK));
+        .until(() ->
+            query(
+                    "order",
+                    "a",
+                    LONG_MS,
+                    () -> Thread.interrupted() ? RequestThreads.OVERLOADED : OK)
+                .join()
+                .equals(OK));
     assertThat(executor.problem()).isNull();
   }
 

@@ -91,10 +91,9 @@ class ReplayerTest {
       await().atMost(TestCluster.MAX_WAIT).until(() -> EFFECTS.get() == 2 * OPEN_RUNS + 5);
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .until(
-              () ->
-                  client.describe("terminated").activities().stream()
-                      .anyMatch(activity -> activity.name().equals("paid")));
+          .until(() ->
+              client.describe("terminated").activities().stream()
+                  .anyMatch(activity -> activity.name().equals("paid")));
       terminated.terminate("obsolete");
       client.backup(backup, false);
       for (String id : List.of("finished", "terminated", "open-7")) {
@@ -202,12 +201,11 @@ class ReplayerTest {
         .hasMessageContaining("is not an exported run");
     assertThatThrownBy(() -> ofBackup().only("typo").replay())
         .hasMessageContaining("no run of workflow \"typo\"");
-    assertThatThrownBy(
-            () ->
-                Raftoral.node("n1")
-                    .peers("n1=127.0.0.1:1")
-                    .dataDir(directory.resolve("new"))
-                    .restore(export))
+    assertThatThrownBy(() ->
+            Raftoral.node("n1")
+                .peers("n1=127.0.0.1:1")
+                .dataDir(directory.resolve("new"))
+                .restore(export))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("not a cluster backup");
   }

@@ -64,11 +64,10 @@ class RequestServerTest extends RequestServerFixture {
     others.add(() -> refusal(Refusal.NO_LEADER));
     others.add(() -> refusal(Refusal.UNAVAILABLE));
     others.add(() -> failed(Reason.CONNECTION_LOST, true));
-    others.add(
-        () -> {
-          replica.role = LEADS;
-          return refusal(Refusal.OUTCOME_UNKNOWN);
-        });
+    others.add(() -> {
+      replica.role = LEADS;
+      return refusal(Refusal.OUTCOME_UNKNOWN);
+    });
     assertThat(ask(START, LONG)).isEqualTo(new Answer.Started(1));
     assertThat(forwarded).hasSize(5);
   }
@@ -77,11 +76,10 @@ class RequestServerTest extends RequestServerFixture {
   void aStartDoesNotWaitForANodeThatHasLostItsWorkflow() throws Exception {
     replica.looksUp = true;
     replica.role = FOLLOWS_N2;
-    others.add(
-        () -> {
-          replica.role = LEADS;
-          return new CompletableFuture<>();
-        });
+    others.add(() -> {
+      replica.role = LEADS;
+      return new CompletableFuture<>();
+    });
     assertThat(ask(START, LONG)).isEqualTo(new Answer.Started(1));
     assertThat(replica.lookups).allMatch(thread -> thread.contains("-requests-"));
   }
@@ -90,11 +88,10 @@ class RequestServerTest extends RequestServerFixture {
   void aReroutedStartIgnoresALateRejectionFromTheFirstNode() throws Exception {
     CompletableFuture<byte[]> first = new CompletableFuture<>();
     replica.role = FOLLOWS_N2;
-    others.add(
-        () -> {
-          replica.role = LEADS;
-          return first;
-        });
+    others.add(() -> {
+      replica.role = LEADS;
+      return first;
+    });
     CompletableFuture<Answer> second = new CompletableFuture<>();
     replica.onStart = () -> second;
     CompletableFuture<Answer> answer = server.serve(START, false, Deadline.after(LONG));
@@ -221,14 +218,13 @@ class RequestServerTest extends RequestServerFixture {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
       CountDownLatch releaseThreads = new CountDownLatch(1);
       replica.role = FOLLOWS_N2;
-      others.add(
-          () -> {
-            replica.role = LEADS;
-            for (int i = 0; i < 3; i++) {
-              busy.submit(new CompletableFuture<>(), () -> awaitQuietly(releaseThreads));
-            }
-            return failed(Reason.CONNECTION_LOST, true);
-          });
+      others.add(() -> {
+        replica.role = LEADS;
+        for (int i = 0; i < 3; i++) {
+          busy.submit(new CompletableFuture<>(), () -> awaitQuietly(releaseThreads));
+        }
+        return failed(Reason.CONNECTION_LOST, true);
+      });
       RequestServer.PendingRequest pendingRequest =
           new RequestServer.PendingRequest(START, false, Deadline.after(LONG), answer);
       new CommandRouter(START, pendingRequest, replica, members(), busy).run();
@@ -243,11 +239,8 @@ class RequestServerTest extends RequestServerFixture {
   void anInterruptedCallerReleasesItsRequestCapacity() {
     replica.knows("id");
     Thread.currentThread().interrupt();
-    assertThatThrownBy(
-            () ->
-                server
-                    .requester()
-                    .ask(new Request.AwaitEnd("id"), Deadline.after(Duration.ofDays(1))))
+    assertThatThrownBy(() ->
+            server.requester().ask(new Request.AwaitEnd("id"), Deadline.after(Duration.ofDays(1))))
         .isInstanceOf(RequestOutcomeUnknownException.class);
     assertThat(Thread.interrupted()).isTrue();
     // Use another run, since the interrupted caller's future may have been cancelled.

@@ -88,9 +88,8 @@ class RestrictedTypeClusterTest {
         await()
             .atMost(TestCluster.MAX_WAIT)
             .ignoreExceptions()
-            .untilAsserted(
-                () ->
-                    assertThat(client.describe("inner-" + contactedNode).owner()).isEqualTo("n2"));
+            .untilAsserted(() ->
+                assertThat(client.describe("inner-" + contactedNode).owner()).isEqualTo("n2"));
         client.handle("inner-" + contactedNode, String.class).signal("go", "child on ");
         assertThat(outer.result()).isEqualTo("child on n2");
       }
@@ -142,15 +141,12 @@ class RestrictedTypeClusterTest {
         client.schedules().trigger("by-" + contactedNode);
         await()
             .atMost(TestCluster.MAX_WAIT)
-            .untilAsserted(
-                () ->
-                    assertThat(client.stream(RunFilter.ALL))
-                        .filteredOn(run -> run.workflowId().startsWith("by-" + contactedNode))
-                        .singleElement()
-                        .satisfies(
-                            run ->
-                                assertThat(client.describe(run.workflowId()).owner())
-                                    .isEqualTo("n2")));
+            .untilAsserted(() ->
+                assertThat(client.stream(RunFilter.ALL))
+                    .filteredOn(run -> run.workflowId().startsWith("by-" + contactedNode))
+                    .singleElement()
+                    .satisfies(run ->
+                        assertThat(client.describe(run.workflowId()).owner()).isEqualTo("n2")));
       }
     }
   }

@@ -53,21 +53,19 @@ class RunWarningsTest {
 
         assertThat(client.warnings("order-1", run))
             .singleElement()
-            .satisfies(
-                warning -> {
-                  assertThat(warning.kind()).isEqualTo(RunWarning.HANDLER_FAILED);
-                  assertThat(warning.count()).isEqualTo(2);
-                  assertThat(warning.message())
-                      .contains("mail", "IllegalStateException")
-                      .doesNotContain("secret");
-                });
+            .satisfies(warning -> {
+              assertThat(warning.kind()).isEqualTo(RunWarning.HANDLER_FAILED);
+              assertThat(warning.count()).isEqualTo(2);
+              assertThat(warning.message())
+                  .contains("mail", "IllegalStateException")
+                  .doesNotContain("secret");
+            });
         await()
             .atMost(TestCluster.MAX_WAIT)
-            .untilAsserted(
-                () ->
-                    assertThat(client.clusterStatus().nodes())
-                        .flatMap(NodeStatus::warnings)
-                        .anyMatch(each -> each.contains("order-1")));
+            .untilAsserted(() ->
+                assertThat(client.clusterStatus().nodes())
+                    .flatMap(NodeStatus::warnings)
+                    .anyMatch(each -> each.contains("order-1")));
         assertThat(
                 registry
                     .get("raftoral.engine.run.warnings")

@@ -72,10 +72,9 @@ class SchedulesTest {
           .hasMessageContaining("from position 0 to 0");
 
       assertThatThrownBy(() -> schedules.delete("tick")).isInstanceOf(RefusedException.class);
-      assertThatThrownBy(
-              () ->
-                  schedules.create(
-                      "bad", ScheduleTiming.cron("x", UTC), REPORT, "y", ScheduleOptions.DEFAULT))
+      assertThatThrownBy(() ->
+              schedules.create(
+                  "bad", ScheduleTiming.cron("x", UTC), REPORT, "y", ScheduleOptions.DEFAULT))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("not a valid cron expression");
     }

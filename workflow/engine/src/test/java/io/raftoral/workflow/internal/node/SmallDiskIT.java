@@ -118,12 +118,11 @@ class SmallDiskIT {
       }
 
       LongSummaryStatistics free = new LongSummaryStatistics();
-      store.reclaimSpace(
-          () -> {
-            long bytes = disk.getUsableSpace();
-            free.accept(bytes);
-            return bytes;
-          });
+      store.reclaimSpace(() -> {
+        long bytes = disk.getUsableSpace();
+        free.accept(bytes);
+        return bytes;
+      });
 
       assertThat(free.getMin()).isGreaterThan(sizeBytes / 2);
       assertThat(store.sizeBytes()).isLessThan(sizeBytes / 2);

@@ -110,9 +110,8 @@ class StartWindowTest extends RequestServerFixture {
     applied.completeExceptionally(new RefusedException(RefusedException.Code.NO_LEADER, "deposed"));
 
     await()
-        .until(
-            () ->
-                send(START, SHORT).join() instanceof Answer.Refused refused
-                    && refused.refusal() == Refusal.NO_LEADER);
+        .until(() ->
+            send(START, SHORT).join() instanceof Answer.Refused refused
+                && refused.refusal() == Refusal.NO_LEADER);
   }
 }

@@ -59,12 +59,11 @@ class StuckCodeTest {
   private static void awaitProblems(RaftoralNode node, String... kinds) {
     await()
         .atMost(TestCluster.MAX_WAIT)
-        .until(
-            () ->
-                node.health().problems().stream()
-                    .map(NodeProblem::kind)
-                    .toList()
-                    .equals(List.of(kinds)));
+        .until(() ->
+            node.health().problems().stream()
+                .map(NodeProblem::kind)
+                .toList()
+                .equals(List.of(kinds)));
   }
 
   private void startAndTerminate(RaftoralNode node, WorkflowType<String, String> type)
@@ -77,11 +76,10 @@ class StuckCodeTest {
   @Test
   void aLeakedThreadShowsInHealthStatusAndMetersUntilItEnds() throws InterruptedException {
     WorkflowType<String, String> type =
-        type(
-            (_, _) -> {
-              entered.countDown();
-              return released.join();
-            });
+        type((_, _) -> {
+          entered.countDown();
+          return released.join();
+        });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
       RaftoralNode node = cluster.start("n1");
       SimpleMeterRegistry meters = new SimpleMeterRegistry();
@@ -95,14 +93,13 @@ class StuckCodeTest {
           .asString()
           .contains("leaked threads", "n1/w", "StuckCodeTest.java");
       await()
-          .until(
-              () ->
-                  meters
-                          .get("raftoral.health.problem")
-                          .tags("kind", "leaked-threads", "severity", "degraded")
-                          .gauge()
-                          .value()
-                      == 1);
+          .until(() ->
+              meters
+                      .get("raftoral.health.problem")
+                      .tags("kind", "leaked-threads", "severity", "degraded")
+                      .gauge()
+                      .value()
+                  == 1);
 
       released.complete("");
       awaitProblems(node);
@@ -113,11 +110,10 @@ class StuckCodeTest {
   void shadowsOfATerminatedRunAreReportedToo() throws InterruptedException {
     CountDownLatch everywhere = new CountDownLatch(3);
     WorkflowType<String, String> type =
-        type(
-            (_, _) -> {
-              everywhere.countDown();
-              return released.join();
-            });
+        type((_, _) -> {
+          everywhere.countDown();
+          return released.join();
+        });
     try (TestCluster cluster = new TestCluster(directory, 3, type).startAll()) {
       WorkflowHandle<String> run = cluster.leader().client().start(type, "w", "");
       everywhere.await();
@@ -132,15 +128,14 @@ class StuckCodeTest {
   void aTerminatedRunThatBlocksInterruptiblyIsInterrupted() throws InterruptedException {
     CountDownLatch ended = new CountDownLatch(1);
     WorkflowType<String, String> type =
-        type(
-            (_, _) -> {
-              try {
-                entered.countDown();
-                return released.get();
-              } finally {
-                ended.countDown();
-              }
-            });
+        type((_, _) -> {
+          try {
+            entered.countDown();
+            return released.get();
+          } finally {
+            ended.countDown();
+          }
+        });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
 
       RaftoralNode node = cluster.start("n1");
@@ -154,19 +149,18 @@ class StuckCodeTest {
   void aRetryLoopThatCatchesEveryThrowableIsParkedAfterItsRunEnds() throws InterruptedException {
     AtomicReference<Thread> thread = new AtomicReference<>(Thread.currentThread());
     WorkflowType<String, String> type =
-        type(
-            (run, _) -> {
-              thread.set(Thread.currentThread());
-              while (!released.isDone()) {
-                try {
-                  entered.countDown();
-                  run.receive("never", String.class);
-                } catch (Throwable swallowed) {
-                  // The bug under test.
-                }
-              }
-              return "";
-            });
+        type((run, _) -> {
+          thread.set(Thread.currentThread());
+          while (!released.isDone()) {
+            try {
+              entered.countDown();
+              run.receive("never", String.class);
+            } catch (Throwable swallowed) {
+              // The bug under test.
+            }
+          }
+          return "";
+        });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
 
       RaftoralNode node = cluster.start("n1");

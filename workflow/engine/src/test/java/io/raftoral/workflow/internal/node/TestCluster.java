@@ -71,10 +71,8 @@ final class TestCluster implements AutoCloseable {
     peers.keySet().forEach(this::start);
     await()
         .atMost(MAX_WAIT)
-        .until(
-            () ->
-                running.values().stream()
-                    .noneMatch(node -> node.status().role().equals("learner")));
+        .until(() ->
+            running.values().stream().noneMatch(node -> node.status().role().equals("learner")));
     return this;
   }
 

@@ -122,14 +122,13 @@ class WatchTest {
           // A busy machine may exceed the wait for earlier messages, but not in every series.
           Awaitility.await()
               .atMost(WAIT)
-              .untilAsserted(
-                  () -> {
-                    for (int i = 0; i < 20; i++) {
-                      run.signal(i % 2 == 0 ? "set" : "check", address + i);
-                      assertThat(run.awaitValue("value", String.class, _ -> true, WAIT))
-                          .isEqualTo(address + i);
-                    }
-                  });
+              .untilAsserted(() -> {
+                for (int i = 0; i < 20; i++) {
+                  run.signal(i % 2 == 0 ? "set" : "check", address + i);
+                  assertThat(run.awaitValue("value", String.class, _ -> true, WAIT))
+                      .isEqualTo(address + i);
+                }
+              });
         }
       }
     }

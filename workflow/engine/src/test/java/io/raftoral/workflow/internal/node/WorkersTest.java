@@ -211,21 +211,14 @@ class WorkersTest {
     String[] tags = {"task", "late", "node", second.effect().node()};
     await()
         .atMost(MAX_WAIT)
-        .untilAsserted(
-            () -> {
-              assertThat(
-                      meters
-                          .get("raftoral.tasks.leases.expired")
-                          .tags(tags)
-                          .functionCounter()
-                          .count())
-                  .isEqualTo(1);
-              assertThat(meters.get("raftoral.tasks.demand").tags(tags).gauge().value())
-                  .isEqualTo(1);
-              assertThat(meters.get("raftoral.tasks.waiting").tags(tags).gauge().value()).isZero();
-              assertThat(meters.get("raftoral.tasks.workers").tags(tags).gauge().value())
-                  .isEqualTo(1);
-            });
+        .untilAsserted(() -> {
+          assertThat(
+                  meters.get("raftoral.tasks.leases.expired").tags(tags).functionCounter().count())
+              .isEqualTo(1);
+          assertThat(meters.get("raftoral.tasks.demand").tags(tags).gauge().value()).isEqualTo(1);
+          assertThat(meters.get("raftoral.tasks.waiting").tags(tags).gauge().value()).isZero();
+          assertThat(meters.get("raftoral.tasks.workers").tags(tags).gauge().value()).isEqualTo(1);
+        });
     client.tasks().complete(second.id(), "2");
     assertThat(run.result()).isEqualTo(2);
   }
@@ -255,16 +248,15 @@ class WorkersTest {
             Verdict.TOO_LARGE,
             "1".repeat(5 << 20),
             Verdict.TOO_LARGE);
-    results.forEach(
-        (json, verdict) -> {
-          WorkflowHandle<Integer> run =
-              start("invalid" + json.length() + verdict.name() + json.hashCode());
-          Tasks.Receipt receipt =
-              client.tasks().complete(take(run.id().replaceFirst("-0$", "")).id(), json);
-          assertThat(receipt.verdict()).isEqualTo(verdict);
-          assertThat(receipt.message()).contains("the result").contains("is not run again");
-          assertThatThrownBy(run::result).hasMessageContaining("is not run again");
-        });
+    results.forEach((json, verdict) -> {
+      WorkflowHandle<Integer> run =
+          start("invalid" + json.length() + verdict.name() + json.hashCode());
+      Tasks.Receipt receipt =
+          client.tasks().complete(take(run.id().replaceFirst("-0$", "")).id(), json);
+      assertThat(receipt.verdict()).isEqualTo(verdict);
+      assertThat(receipt.message()).contains("the result").contains("is not run again");
+      assertThatThrownBy(run::result).hasMessageContaining("is not run again");
+    });
   }
 
   @Test
@@ -339,11 +331,8 @@ class WorkersTest {
           RaftoralClient keyed =
               RaftoralClient.connect(ClientOptions.of(secret.addresses()).withValueCodec(codec))) {
         WorkflowHandle<Integer> run = start(keyed, "secret", 1, "abc").getFirst();
-        assertThatThrownBy(
-                () ->
-                    keyless
-                        .tasks()
-                        .take("raw", List.of("secret"), 1, MAX_WAIT, MAX_WAIT, () -> true))
+        assertThatThrownBy(() ->
+                keyless.tasks().take("raw", List.of("secret"), 1, MAX_WAIT, MAX_WAIT, () -> true))
             .isInstanceOf(PayloadException.class)
             .hasMessageContaining("no value codec is configured");
         try (Worker _ =

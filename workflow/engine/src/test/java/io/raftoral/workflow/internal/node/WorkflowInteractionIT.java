@@ -27,11 +27,10 @@ class WorkflowInteractionIT {
           String.class,
           String.class,
           (context, parent) ->
-              context.saga(
-                  saga -> {
-                    saga.compensateWith(() -> context.signal(parent, "released", "compensated"));
-                    return context.receive("never", String.class);
-                  }));
+              context.saga(saga -> {
+                saga.compensateWith(() -> context.signal(parent, "released", "compensated"));
+                return context.receive("never", String.class);
+              }));
 
   private static final WorkflowType<String, String> PARENT =
       WorkflowType.of(

@@ -89,14 +89,13 @@ class WrongAddressTest {
   private static void makeLeaderThenKillAndAssertFailover(TestCluster cluster, String name) {
     await()
         .atMost(TestCluster.MAX_WAIT)
-        .until(
-            () -> {
-              RaftoralNode leader = cluster.leader();
-              if (!leader.name().equals(name)) {
-                leader.transferLeadership();
-              }
-              return cluster.node(name).health().leads();
-            });
+        .until(() -> {
+          RaftoralNode leader = cluster.leader();
+          if (!leader.name().equals(name)) {
+            leader.transferLeadership();
+          }
+          return cluster.node(name).health().leads();
+        });
     cluster.kill(cluster.node(name));
     assertThat(cluster.leader().client().start(GREETING, "after", "you").result())
         .isEqualTo("hello you");

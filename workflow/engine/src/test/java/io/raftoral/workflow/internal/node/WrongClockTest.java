@@ -80,12 +80,11 @@ class WrongClockTest {
     assertThat(client().describe("month").summary().status()).isEqualTo(RunStatus.RUNNING);
     await()
         .atMost(TestCluster.MAX_WAIT)
-        .until(
-            () ->
-                client().clusterStatus().nodes().stream()
-                    .filter(node -> node.node().equals(skewedNode))
-                    .flatMap(node -> node.warnings().stream())
-                    .anyMatch(warning -> warning.contains("clock is 31 days ahead")));
+        .until(() ->
+            client().clusterStatus().nodes().stream()
+                .filter(node -> node.node().equals(skewedNode))
+                .flatMap(node -> node.warnings().stream())
+                .anyMatch(warning -> warning.contains("clock is 31 days ahead")));
   }
 
   @Test
@@ -105,10 +104,9 @@ class WrongClockTest {
     aheadMs.put("n1", DAY);
     await()
         .atMost(TestCluster.MAX_WAIT)
-        .until(
-            () ->
-                client().start(NOW, "during" + System.nanoTime(), 0L).result()
-                    > System.currentTimeMillis() + DAY / 2);
+        .until(() ->
+            client().start(NOW, "during" + System.nanoTime(), 0L).result()
+                > System.currentTimeMillis() + DAY / 2);
     aheadMs.put("n1", 0L);
     long ahead = client().start(NOW, "after", 0L).result();
     assertThat(ahead)

@@ -102,15 +102,14 @@ record Aliases(Set<Alias> all) {
   }
 
   private Aliases retarget(Function<Target, Alias> kind) {
-    return map(
-        alias ->
-            switch (alias) {
-              case Part part -> kind.apply(part.target);
-              case Copy copy -> kind.apply(copy.target);
-              case Handle handle -> kind.apply(handle.target);
-              case Closure _, Setting _, Self _ -> alias;
-              case Literal _, Instance _, Loaded _, Wrapper _, FieldArray _ -> null;
-            });
+    return map(alias ->
+        switch (alias) {
+          case Part part -> kind.apply(part.target);
+          case Copy copy -> kind.apply(copy.target);
+          case Handle handle -> kind.apply(handle.target);
+          case Closure _, Setting _, Self _ -> alias;
+          case Literal _, Instance _, Loaded _, Wrapper _, FieldArray _ -> null;
+        });
   }
 
   /** Replaces each alias, and drops it if the function returns null. */

@@ -105,11 +105,10 @@ record CallTrace(
       trace.instantiated.add(owner);
       Aliases argumentAliases = Aliases.union(arguments());
       Aliases wrapped =
-          argumentAliases.map(
-              alias ->
-                  alias instanceof Aliases.Part part && trace.storedObjects.contains(part)
-                      ? new Aliases.Wrapper(part)
-                      : null);
+          argumentAliases.map(alias ->
+              alias instanceof Aliases.Part part && trace.storedObjects.contains(part)
+                  ? new Aliases.Wrapper(part)
+                  : null);
       caller
           .frame()
           .addToSame(
@@ -137,12 +136,10 @@ record CallTrace(
                 && !operands.isEmpty()
             ? operands.getFirst().parts().all()
             : Set.of();
-    return value.map(
-        alias ->
-            (alias instanceof Aliases.Part || alias instanceof Aliases.Copy)
-                    && !parts.contains(alias)
-                ? null
-                : alias);
+    return value.map(alias ->
+        (alias instanceof Aliases.Part || alias instanceof Aliases.Copy) && !parts.contains(alias)
+            ? null
+            : alias);
   }
 
   private void emitStep(Kind kind, Failure failure) {

@@ -97,19 +97,17 @@ public final class CodeAnalysis {
     int before;
     do {
       before = unrecorded.size();
-      trace.backingState.forEach(
-          (field, backing) -> {
-            if (unrecorded.contains(field) || backing.stream().anyMatch(unrecorded::contains)) {
-              unrecorded.add(field);
-              backing.stream()
-                  .filter(
-                      each ->
-                          each.storage() == Storage.LOCAL
-                              || each.storage() == Storage.PLAIN_FIELD
-                                  && trace.mutableFields.contains(each))
-                  .forEach(unrecorded::add);
-            }
-          });
+      trace.backingState.forEach((field, backing) -> {
+        if (unrecorded.contains(field) || backing.stream().anyMatch(unrecorded::contains)) {
+          unrecorded.add(field);
+          backing.stream()
+              .filter(each ->
+                  each.storage() == Storage.LOCAL
+                      || each.storage() == Storage.PLAIN_FIELD
+                          && trace.mutableFields.contains(each))
+              .forEach(unrecorded::add);
+        }
+      });
     } while (unrecorded.size() > before);
   }
 
@@ -172,11 +170,10 @@ public final class CodeAnalysis {
   /** Whether a variable may differ from its last assigned value. */
   public boolean variableNeedsReplay(String variable) {
     return mutatedInPlace.stream()
-        .anyMatch(
-            each ->
-                each.name().equals(variable)
-                    || each.equals(Target.UNNAMED)
-                    || each.storage() == Storage.COLLECTION);
+        .anyMatch(each ->
+            each.name().equals(variable)
+                || each.equals(Target.UNNAMED)
+                || each.storage() == Storage.COLLECTION);
   }
 
   /** Whether a query handler may change the workflow object, which then cannot be used again. */

@@ -58,10 +58,9 @@ public record Initialization(
     List<StateEvent> fromFirstYield = main.subList(beforeFirstYield.size(), main.size());
     List<StateEvent> steps =
         beforeFirstYield.stream()
-            .filter(
-                each ->
-                    each.kind() == Kind.REGISTER
-                        || each.changes() && handlerState.contains(each.target()))
+            .filter(each ->
+                each.kind() == Kind.REGISTER
+                    || each.changes() && handlerState.contains(each.target()))
             .toList();
     boolean waits = !fromFirstYield.isEmpty() && fromFirstYield.getFirst().kind() == Kind.WAIT;
     // The first yield may be conditional, so an assignment before any yield may initialize.
@@ -151,14 +150,12 @@ public record Initialization(
     return beforeFirstYield.stream()
         .filter(each -> each.kind() == Kind.READ && results.contains(each.target()))
         // A collection is also read in order to fill it.
-        .filter(
-            read ->
-                beforeFirstYield.stream()
-                    .noneMatch(
-                        each ->
-                            each.changes()
-                                && each.target().equals(read.target())
-                                && each.line() == read.line()))
+        .filter(read ->
+            beforeFirstYield.stream()
+                .noneMatch(each ->
+                    each.changes()
+                        && each.target().equals(read.target())
+                        && each.line() == read.line()))
         .map(each -> each.target().name() + " in " + each.where())
         .findFirst()
         .orElse(null);

@@ -254,13 +254,12 @@ final class MethodTrace {
     // A loop is traced once, so an array that a variable carries into the next iteration is lost.
     localsAtLabels
         .getOrDefault(target, Map.of())
-        .forEach(
-            (slot, before) -> {
-              Aliases now = frame.locals.getOrDefault(slot, before);
-              if (!now.equals(before)) {
-                trace.arrays.escape(now);
-              }
-            });
+        .forEach((slot, before) -> {
+          Aliases now = frame.locals.getOrDefault(slot, before);
+          if (!now.equals(before)) {
+            trace.arrays.escape(now);
+          }
+        });
     if (labelsBeforeFirstStep.contains(target)) {
       trace.firstStep.discard();
     }
@@ -298,13 +297,10 @@ final class MethodTrace {
         }
       }
     }
-    return result.map(
-        alias ->
-            alias instanceof Aliases.Loaded read
-                    && current.contains(read.target())
-                    && !isCurrent(read)
-                ? null
-                : alias);
+    return result.map(alias ->
+        alias instanceof Aliases.Loaded read && current.contains(read.target()) && !isCurrent(read)
+            ? null
+            : alias);
   }
 
   /** The body of a side effect reads before other code runs, although it is traced afterwards. */
@@ -340,9 +336,8 @@ final class MethodTrace {
     // The compiler generates rethrows, and the exceptions of exhaustive switches and assertions.
     boolean explicit =
         exception.only(Aliases.Instance.class).stream()
-            .anyMatch(
-                each ->
-                    !each.type().matches("java/lang/(MatchException|AssertionError)|kotlin/.*"));
+            .anyMatch(each ->
+                !each.type().matches("java/lang/(MatchException|AssertionError)|kotlin/.*"));
     if (explicit
         && frame.hasAssigned
         && context.role() == Role.UPDATE
@@ -445,12 +440,10 @@ final class MethodTrace {
 
   private boolean isUnshared(Aliases value) {
     return value.only(Aliases.Part.class).stream()
-        .allMatch(
-            part ->
-                part.target().storage() == Storage.LOCAL
-                    && !trace.storedObjects.contains(part)
-                    && frame.locals.values().stream()
-                        .noneMatch(local -> local.all().contains(part)));
+        .allMatch(part ->
+            part.target().storage() == Storage.LOCAL
+                && !trace.storedObjects.contains(part)
+                && frame.locals.values().stream().noneMatch(local -> local.all().contains(part)));
   }
 
   private static boolean outlivesMethod(Aliases.Alias alias) {
@@ -558,11 +551,10 @@ final class MethodTrace {
   /** For {@code object.field += x} and {@code array[i] += x}, javac duplicates the reference. */
   private Aliases readForCompoundAssignment(Aliases object) {
     return followsDup
-        ? object.map(
-            alias ->
-                alias instanceof Aliases.Part part
-                    ? new Aliases.Loaded(part.target(), trace.events.size())
-                    : null)
+        ? object.map(alias ->
+            alias instanceof Aliases.Part part
+                ? new Aliases.Loaded(part.target(), trace.events.size())
+                : null)
         : Aliases.NONE;
   }
 

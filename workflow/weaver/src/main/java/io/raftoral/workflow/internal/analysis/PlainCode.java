@@ -35,16 +35,13 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
     if (!isAbstract && index.isSubtype(ClassIndex.name(model), INTERFACE)) {
       for (ClassModel each : index.lineage(model)) {
         each.methods().stream()
-            .filter(
-                method ->
-                    method.methodName().equalsString("run")
-                        && !method.flags().has(AccessFlag.SYNTHETIC))
-            .filter(
-                method ->
-                    method.code().isPresent() && method.methodTypeSymbol().parameterCount() == 2)
-            .map(
-                method ->
-                    new PlainCode("", new Declared(each, method), List.of(ClassIndex.name(model))))
+            .filter(method ->
+                method.methodName().equalsString("run")
+                    && !method.flags().has(AccessFlag.SYNTHETIC))
+            .filter(method ->
+                method.code().isPresent() && method.methodTypeSymbol().parameterCount() == 2)
+            .map(method ->
+                new PlainCode("", new Declared(each, method), List.of(ClassIndex.name(model))))
             .forEach(found::add);
       }
     }

@@ -58,11 +58,10 @@ public final class StateRules {
 
   /** Returns the yields at which the code holds a lock that other code of the run then needs. */
   public Stream<StateEvent> blockingYields() {
-    return select(
-        held ->
-            held.kind() == Kind.YIELD_WITH_LOCK
-                && select(each -> each.kind() == Kind.LOCK && each.target().equals(held.target()))
-                    .anyMatch(each -> mayRunDuring(held, each)));
+    return select(held ->
+        held.kind() == Kind.YIELD_WITH_LOCK
+            && select(each -> each.kind() == Kind.LOCK && each.target().equals(held.target()))
+                .anyMatch(each -> mayRunDuring(held, each)));
   }
 
   private boolean mayRunDuring(StateEvent held, StateEvent other) {
@@ -85,19 +84,17 @@ public final class StateRules {
    */
   public Stream<StateEvent> readsBeforeHandlers() {
     Set<Target> state =
-        targets(
-            each ->
-                each.context().isHandler()
-                    && each.changes()
-                    && (each.assigns()
-                        || each.target().isReplicated()
-                        || trace.mutableFields.contains(each.target())));
+        targets(each ->
+            each.context().isHandler()
+                && each.changes()
+                && (each.assigns()
+                    || each.target().isReplicated()
+                    || trace.mutableFields.contains(each.target())));
     state.removeAll(
-        targets(
-            each ->
-                each.changes()
-                    && !each.context().isHandler()
-                    && each.context().role() != Role.CONSTRUCTOR));
+        targets(each ->
+            each.changes()
+                && !each.context().isHandler()
+                && each.context().role() != Role.CONSTRUCTOR));
     state.remove(Target.UNNAMED);
     return trace.isComplete() ? trace.firstStep.unguardedReads(state) : Stream.empty();
   }
@@ -109,12 +106,11 @@ public final class StateRules {
     // The main code's steps before and after a fork do not overlap it, but those of handlers may.
     return trace.events.stream()
         .filter(each -> each.context().role() == Role.BODY && each.target().equals(change.target()))
-        .anyMatch(
-            use ->
-                forks.isEmpty()
-                    || change.context().isHandler()
-                    || !use.context().entry().equals(change.context().entry())
-                    || forks.stream().anyMatch(fork -> fork.contains(use)));
+        .anyMatch(use ->
+            forks.isEmpty()
+                || change.context().isHandler()
+                || !use.context().entry().equals(change.context().entry())
+                || forks.stream().anyMatch(fork -> fork.contains(use)));
   }
 
   public boolean any(Kind kind) {

@@ -252,12 +252,11 @@ public final class StateTrace {
     for (ClassModel each : index.lineage(model)) {
       each.methods().stream()
           .filter(Annotated::isTool)
-          .forEach(
-              tool ->
-                  enter(
-                      new Declared(each, tool),
-                      Annotated.has(tool, "SideEffect") ? Role.BODY : Role.MAIN,
-                      tool.methodName().stringValue()));
+          .forEach(tool ->
+              enter(
+                  new Declared(each, tool),
+                  Annotated.has(tool, "SideEffect") ? Role.BODY : Role.MAIN,
+                  tool.methodName().stringValue()));
     }
     for (HandlerMethod handler : isForQueries ? shape.handlers() : shape.unbridgedHandlers()) {
       Role role =
@@ -400,10 +399,9 @@ public final class StateTrace {
     List<String> methods =
         type.methods().stream().map(each -> each.methodName().stringValue()).toList();
     return type.fields().stream()
-        .allMatch(
-            field ->
-                !DataClasses.isHidden(
-                    field.fieldName().stringValue(), field.flags().flagsMask(), methods));
+        .allMatch(field ->
+            !DataClasses.isHidden(
+                field.fieldName().stringValue(), field.flags().flagsMask(), methods));
   }
 
   static Aliases local(String site) {

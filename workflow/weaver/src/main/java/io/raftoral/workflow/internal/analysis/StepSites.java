@@ -73,15 +73,9 @@ public final class StepSites {
   void containTimeouts(int countBefore) {
     reached
         .subList(countBefore, count())
-        .replaceAll(
-            each ->
-                new Step(
-                    each.name,
-                    each.failure,
-                    each.isCancellable,
-                    false,
-                    each.effect,
-                    each.isInUpdate));
+        .replaceAll(each ->
+            new Step(
+                each.name, each.failure, each.isCancellable, false, each.effect, each.isInUpdate));
   }
 
   /** Traces code that a cancellation does not interrupt. */

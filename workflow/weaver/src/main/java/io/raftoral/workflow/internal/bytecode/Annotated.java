@@ -23,11 +23,10 @@ public final class Annotated {
     String descriptor = PACKAGE + simpleName + ";";
     return element
         .findAttribute(Attributes.runtimeVisibleAnnotations())
-        .flatMap(
-            all ->
-                all.annotations().stream()
-                    .filter(each -> each.className().equalsString(descriptor))
-                    .findFirst())
+        .flatMap(all ->
+            all.annotations().stream()
+                .filter(each -> each.className().equalsString(descriptor))
+                .findFirst())
         .orElse(null);
   }
 
@@ -65,10 +64,9 @@ public final class Annotated {
   public static boolean isTool(AttributedElement element) {
     return element
         .findAttribute(Attributes.runtimeVisibleAnnotations())
-        .filter(
-            all ->
-                all.annotations().stream()
-                    .anyMatch(each -> each.className().stringValue().matches(".*[/$]Tool;")))
+        .filter(all ->
+            all.annotations().stream()
+                .anyMatch(each -> each.className().stringValue().matches(".*[/$]Tool;")))
         .isPresent();
   }
 
@@ -76,10 +74,9 @@ public final class Annotated {
   public static boolean isKotlin(ClassModel model) {
     return model
         .findAttribute(Attributes.runtimeVisibleAnnotations())
-        .filter(
-            all ->
-                all.annotations().stream()
-                    .anyMatch(each -> each.className().equalsString("Lkotlin/Metadata;")))
+        .filter(all ->
+            all.annotations().stream()
+                .anyMatch(each -> each.className().equalsString("Lkotlin/Metadata;")))
         .isPresent();
   }
 
@@ -121,11 +118,10 @@ public final class Annotated {
   public static Stream<AnnotationValue> values(Annotation annotation, String element) {
     return annotation.elements().stream()
         .filter(each -> each.name().equalsString(element))
-        .flatMap(
-            each ->
-                each.value() instanceof AnnotationValue.OfArray array
-                    ? array.values().stream()
-                    : Stream.of(each.value()));
+        .flatMap(each ->
+            each.value() instanceof AnnotationValue.OfArray array
+                ? array.values().stream()
+                : Stream.of(each.value()));
   }
 
   /** Like {@link #values}, for class literals, whose internal names it returns. */

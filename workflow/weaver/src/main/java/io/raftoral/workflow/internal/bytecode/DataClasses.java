@@ -17,10 +17,9 @@ public final class DataClasses {
     return isState(modifiers)
         && !Modifier.isPublic(modifiers)
         && methods.stream()
-            .noneMatch(
-                each ->
-                    each.equals(field)
-                        || each.equalsIgnoreCase("get" + field)
-                        || each.equalsIgnoreCase("is" + field));
+            .noneMatch(each ->
+                each.equals(field)
+                    || each.equalsIgnoreCase("get" + field)
+                    || each.equalsIgnoreCase("is" + field));
   }
 }

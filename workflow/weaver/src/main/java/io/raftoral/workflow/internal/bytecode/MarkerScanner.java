@@ -260,19 +260,17 @@ public final class MarkerScanner {
   private void visitClass(String name) {
     if (visited.add(name)) {
       load(name)
-          .ifPresent(
-              model -> {
-                // Lambda bodies are reached through the methods that create them.
-                model.methods().stream()
-                    .filter(method -> !method.methodName().stringValue().startsWith("lambda$"))
-                    .forEach(
-                        method ->
-                            visitMethod(
-                                name,
-                                method.methodName().stringValue(),
-                                method.methodType().stringValue()));
-                supertypes(model).forEach(this::visitClass);
-              });
+          .ifPresent(model -> {
+            // Lambda bodies are reached through the methods that create them.
+            model.methods().stream()
+                .filter(method -> !method.methodName().stringValue().startsWith("lambda$"))
+                .forEach(method ->
+                    visitMethod(
+                        name,
+                        method.methodName().stringValue(),
+                        method.methodType().stringValue()));
+            supertypes(model).forEach(this::visitClass);
+          });
     }
   }
 

@@ -32,10 +32,9 @@ public final class ParameterNames {
             .toMethodDescriptorString();
     List<String> names =
         ClassFile.of().parse(bytes).methods().stream()
-            .filter(
-                each ->
-                    each.methodName().equalsString(method.getName())
-                        && each.methodType().equalsString(descriptor))
+            .filter(each ->
+                each.methodName().equalsString(method.getName())
+                    && each.methodType().equalsString(descriptor))
             .flatMap(each -> each.code().stream())
             .flatMap(code -> code.findAttributes(Attributes.localVariableTable()).stream())
             .flatMap(table -> table.localVariables().stream())

@@ -60,10 +60,9 @@ public final class SourceNames {
         if (element instanceof InvokeDynamicInstruction link
             && !other.methodName().equalsString("$deserializeLambda$")
             && link.bootstrapArgs().stream()
-                .anyMatch(
-                    each ->
-                        each instanceof DirectMethodHandleDesc body
-                            && body.methodName().equals(name))) {
+                .anyMatch(each ->
+                    each instanceof DirectMethodHandleDesc body
+                        && body.methodName().equals(name))) {
           return method(other);
         }
       }

@@ -37,14 +37,12 @@ public final class CatchBlocks {
    */
   public static boolean willCatch(Throwable thrown) {
     return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-        .walk(
-            frames ->
-                frames
-                    .dropWhile(frame -> frame.getDeclaringClass() != FinallyHook.class)
-                    .skip(1)
-                    .takeWhile(
-                        frame -> !callsWorkflowCode(frame.getDeclaringClass().getPackageName()))
-                    .anyMatch(frame -> catches(frame, thrown)));
+        .walk(frames ->
+            frames
+                .dropWhile(frame -> frame.getDeclaringClass() != FinallyHook.class)
+                .skip(1)
+                .takeWhile(frame -> !callsWorkflowCode(frame.getDeclaringClass().getPackageName()))
+                .anyMatch(frame -> catches(frame, thrown)));
   }
 
   private static boolean callsWorkflowCode(String packageName) {
@@ -94,10 +92,8 @@ public final class CatchBlocks {
         } else if (inside && element instanceof LineNumber line) {
           handler
               .catchType()
-              .ifPresent(
-                  type ->
-                      guardedLines.add(
-                          new GuardedLine(method, line.line(), type.asInternalName())));
+              .ifPresent(type ->
+                  guardedLines.add(new GuardedLine(method, line.line(), type.asInternalName())));
         }
       }
     }

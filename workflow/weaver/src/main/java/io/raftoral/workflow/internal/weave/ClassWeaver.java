@@ -156,11 +156,10 @@ public final class ClassWeaver {
                           method,
                           java.lang.classfile.MethodTransform.transformingCode(
                               new FinallyInserter(method)
-                                  .andThen(
-                                      (code, each) -> {
-                                        weave(model, method, code, each);
-                                        reportAssignment(model, method, code, each);
-                                      })));
+                                  .andThen((code, each) -> {
+                                    weave(model, method, code, each);
+                                    reportAssignment(model, method, code, each);
+                                  })));
                   case Interfaces interfaces when top -> {
                     hadInterfaces = true;
                     List<ClassDesc> all = new ArrayList<>();
@@ -325,12 +324,11 @@ public final class ClassWeaver {
         stub -> {
           method.attributes().stream()
               .filter(attribute -> !(attribute instanceof java.lang.classfile.CodeModel))
-              .forEach(
-                  attribute -> {
-                    if (attribute instanceof java.lang.classfile.MethodElement element) {
-                      stub.with(movesSpan ? SpanAnnotations.removeFrom(element) : element);
-                    }
-                  });
+              .forEach(attribute -> {
+                if (attribute instanceof java.lang.classfile.MethodElement element) {
+                  stub.with(movesSpan ? SpanAnnotations.removeFrom(element) : element);
+                }
+              });
           stub.withCode(code -> callEffect(code, model, method, type, isStatic));
         });
     int removedFlags =
@@ -351,12 +349,11 @@ public final class ClassWeaver {
           }
           int slots =
               (isStatic ? 0 : 1) + type.parameterList().stream().mapToInt(ClassWeaver::slots).sum();
-          body.withCode(
-              code ->
-                  code.transform(
-                      method.code().orElseThrow(),
-                      LocalsShift.from(slots)
-                          .andThen((woven, element) -> weave(model, method, woven, element))));
+          body.withCode(code ->
+              code.transform(
+                  method.code().orElseThrow(),
+                  LocalsShift.from(slots)
+                      .andThen((woven, element) -> weave(model, method, woven, element))));
         });
   }
 
@@ -388,17 +385,16 @@ public final class ClassWeaver {
               ClassDesc.of(LoadTimeWeaver.class.getName()),
               "isForeignCall",
               MethodTypeDesc.of(ConstantDescs.CD_boolean, ConstantDescs.CD_String))
-          .ifThen(
-              plain ->
-                  plain
-                      .aconst_null()
-                      .invoke(
-                          isStatic ? Opcode.INVOKESTATIC : Opcode.INVOKESPECIAL,
-                          model.thisClass().asSymbol(),
-                          method.methodName().stringValue(),
-                          type.insertParameterTypes(type.parameterCount(), EFFECT_METHOD),
-                          model.flags().has(AccessFlag.INTERFACE))
-                      .return_(TypeKind.from(type.returnType())));
+          .ifThen(plain ->
+              plain
+                  .aconst_null()
+                  .invoke(
+                      isStatic ? Opcode.INVOKESTATIC : Opcode.INVOKESPECIAL,
+                      model.thisClass().asSymbol(),
+                      method.methodName().stringValue(),
+                      type.insertParameterTypes(type.parameterCount(), EFFECT_METHOD),
+                      model.flags().has(AccessFlag.INTERFACE))
+                  .return_(TypeKind.from(type.returnType())));
     }
     code.invokedynamic(
         DynamicCallSiteDesc.of(

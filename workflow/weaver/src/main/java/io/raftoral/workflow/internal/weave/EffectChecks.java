@@ -139,11 +139,10 @@ final class EffectChecks {
   private static boolean callsOnce(MethodModel method) {
     return method.code().stream()
         .flatMap(CodeModel::elementStream)
-        .anyMatch(
-            each ->
-                each instanceof InvokeInstruction call
-                    && call.name().equalsString("once")
-                    && call.owner().name().equalsString("io/raftoral/transactions/Transactions"));
+        .anyMatch(each ->
+            each instanceof InvokeInstruction call
+                && call.name().equalsString("once")
+                && call.owner().name().equalsString("io/raftoral/transactions/Transactions"));
   }
 
   private void checkLimit(
@@ -160,10 +159,8 @@ final class EffectChecks {
       return;
     }
     List<MethodModel> found = limitKeys(owner, effect);
-    found.forEach(
-        each ->
-            referencedMethods.add(
-                each.methodName().stringValue() + each.methodType().stringValue()));
+    found.forEach(each ->
+        referencedMethods.add(each.methodName().stringValue() + each.methodType().stringValue()));
     String messagePrefix = effectLabel + ": limitKey = \"" + key + "\" ";
     if (found.size() != 1) {
       problem(
@@ -207,9 +204,8 @@ final class EffectChecks {
   private @Nullable String verifierProblem(ClassModel owner, MethodModel effect, String name) {
     List<MethodModel> found =
         owner.methods().stream()
-            .filter(
-                each ->
-                    each.methodName().equalsString(name) && hasCompatibleSignature(effect, each))
+            .filter(each ->
+                each.methodName().equalsString(name) && hasCompatibleSignature(effect, each))
             .toList();
     if (found.size() != 1) {
       return noUniqueMethodMessage(found, effect);

@@ -539,10 +539,9 @@ final class EffectSite {
     if (fingerprintSite != null
         && effect instanceof ArgumentFingerprints.Recorder<@Nullable Object> recorder) {
       effect =
-          recorder.withArguments(
-              code ->
-                  fingerprintSite.of(
-                      code, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
+          recorder.withArguments(code ->
+              fingerprintSite.of(
+                  code, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
     }
     if (recordedParameters != null) {
       effect =

@@ -48,10 +48,9 @@ final class FinallyInserter implements CodeTransform {
                 .code()
                 .orElseThrow()
                 .elementStream()
-                .anyMatch(
-                    each ->
-                        each instanceof InvokeInstruction call
-                            && call.name().equalsString("addSuppressed"));
+                .anyMatch(each ->
+                    each instanceof InvokeInstruction call
+                        && call.name().equalsString("addSuppressed"));
     for (ExceptionCatch range : ranges) {
       if (range
           .catchType()

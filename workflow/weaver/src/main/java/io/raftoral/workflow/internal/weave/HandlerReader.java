@@ -66,11 +66,10 @@ final class HandlerReader {
   private static boolean callsSuper(MethodModel bridge) {
     return bridge.code().stream()
         .flatMap(code -> code.elementStream())
-        .anyMatch(
-            each ->
-                each instanceof InvokeInstruction call
-                    && call.opcode() == Opcode.INVOKESPECIAL
-                    && call.type().equals(bridge.methodType()));
+        .anyMatch(each ->
+            each instanceof InvokeInstruction call
+                && call.opcode() == Opcode.INVOKESPECIAL
+                && call.type().equals(bridge.methodType()));
   }
 
   private void read(MethodModel method, Map<String, String> names, boolean isBridged) {

@@ -162,12 +162,10 @@ public final class LoadTimeWeaver {
     }
     // The run uses the plain API, or is still constructing its workflow object.
     return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-        .walk(
-            frames ->
-                frames.noneMatch(
-                    frame ->
-                        frame.getMethodName().equals("<init>")
-                            && groupOf(frame.getDeclaringClass()).contains(owner)));
+        .walk(frames ->
+            frames.noneMatch(frame ->
+                frame.getMethodName().equals("<init>")
+                    && groupOf(frame.getDeclaringClass()).contains(owner)));
   }
 
   /** Returns how to install the agent in this process. */

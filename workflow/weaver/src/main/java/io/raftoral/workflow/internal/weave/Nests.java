@@ -40,21 +40,19 @@ final class Nests {
             model,
             java.lang.classfile.ClassTransform.dropping(Nests::isNestAttribute)
                 .andThen(
-                    java.lang.classfile.ClassTransform.endHandler(
-                        builder -> {
-                          builder.with(
-                              InnerClassesAttribute.of(innerClassesWithoutMemberTwins(model)));
-                          if (!host.equals(name)) {
-                            builder.with(NestHostAttribute.of(ClassDesc.ofInternalName(host)));
-                          } else if (nestmates.size() > 1) {
-                            builder.with(
-                                NestMembersAttribute.ofSymbols(
-                                    nestmates.stream()
-                                        .skip(1)
-                                        .map(ClassDesc::ofInternalName)
-                                        .toList()));
-                          }
-                        })));
+                    java.lang.classfile.ClassTransform.endHandler(builder -> {
+                      builder.with(InnerClassesAttribute.of(innerClassesWithoutMemberTwins(model)));
+                      if (!host.equals(name)) {
+                        builder.with(NestHostAttribute.of(ClassDesc.ofInternalName(host)));
+                      } else if (nestmates.size() > 1) {
+                        builder.with(
+                            NestMembersAttribute.ofSymbols(
+                                nestmates.stream()
+                                    .skip(1)
+                                    .map(ClassDesc::ofInternalName)
+                                    .toList()));
+                      }
+                    })));
   }
 
   private static List<InnerClassInfo> innerClassesWithoutMemberTwins(ClassModel twin) {
@@ -63,10 +61,9 @@ final class Nests {
         .map(InnerClassesAttribute::classes)
         .orElse(List.of())
         .stream()
-        .filter(
-            each ->
-                each.outerClass().isEmpty()
-                    || !ApplicationFrames.isTwin(each.innerClass().asInternalName()))
+        .filter(each ->
+            each.outerClass().isEmpty()
+                || !ApplicationFrames.isTwin(each.innerClass().asInternalName()))
         .toList();
   }
 

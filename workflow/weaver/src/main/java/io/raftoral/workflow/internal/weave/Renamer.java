@@ -54,9 +54,8 @@ final class Renamer {
   /** A descriptor or signature with the new names. */
   String descriptor(String descriptor) {
     Matcher matcher = mentions.matcher(descriptor);
-    return matcher.replaceAll(
-        found ->
-            Matcher.quoteReplacement("L" + names.getOrDefault(found.group(1), found.group(1))));
+    return matcher.replaceAll(found ->
+        Matcher.quoteReplacement("L" + names.getOrDefault(found.group(1), found.group(1))));
   }
 
   private String className(String name) {

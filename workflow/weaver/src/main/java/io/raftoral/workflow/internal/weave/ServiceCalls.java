@@ -188,11 +188,10 @@ public final class ServiceCalls {
             caller,
             ClassTransform.transformingMethodBodies(this::rewriteElement)
                 .andThen(
-                    ClassTransform.endHandler(
-                        builder -> {
-                          addAdapters(builder);
-                          addDefaultsCopies(builder);
-                        })));
+                    ClassTransform.endHandler(builder -> {
+                      addAdapters(builder);
+                      addDefaultsCopies(builder);
+                    })));
   }
 
   private void rewriteElement(CodeBuilder code, CodeElement element) {
@@ -285,21 +284,20 @@ public final class ServiceCalls {
   }
 
   private void addAdapters(ClassBuilder builder) {
-    adapters.forEach(
-        (adapter, call) -> {
-          MethodTypeDesc type = adapter.invocationType();
-          builder.withMethodBody(
-              adapter.methodName(),
-              type,
-              ClassFile.ACC_PRIVATE | ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC,
-              code -> {
-                for (int i = 0; i < type.parameterCount(); i++) {
-                  code.loadLocal(TypeKind.from(type.parameterType(i)), code.parameterSlot(i));
-                }
-                rewriteElement(code, call);
-                code.return_(TypeKind.from(type.returnType()));
-              });
-        });
+    adapters.forEach((adapter, call) -> {
+      MethodTypeDesc type = adapter.invocationType();
+      builder.withMethodBody(
+          adapter.methodName(),
+          type,
+          ClassFile.ACC_PRIVATE | ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC,
+          code -> {
+            for (int i = 0; i < type.parameterCount(); i++) {
+              code.loadLocal(TypeKind.from(type.parameterType(i)), code.parameterSlot(i));
+            }
+            rewriteElement(code, call);
+            code.return_(TypeKind.from(type.returnType()));
+          });
+    });
   }
 
   private void addDefaultsCopies(ClassBuilder builder) {

@@ -196,9 +196,8 @@ public final class Twin {
     if (reused.entrySet().stream()
             .anyMatch(each -> isIncompatible(each.getKey(), TWINS.get(each.getValue())))
         && reused.values().stream().noneMatch(Throwable.class::isAssignableFrom)) {
-      reused.forEach(
-          (name, loaded) ->
-              names.put(name, name + "$_" + ++TWINS.get(loaded).copies + suffix(name)));
+      reused.forEach((name, loaded) ->
+          names.put(name, name + "$_" + ++TWINS.get(loaded).copies + suffix(name)));
       reused.clear();
     }
   }
@@ -211,11 +210,10 @@ public final class Twin {
                 model.fields().stream().map(each -> each.fieldType()))
             .collect(Collectors.joining());
     return names.entrySet().stream()
-        .anyMatch(
-            each ->
-                existing.names.containsKey(each.getKey())
-                    ? !each.getValue().equals(existing.names.get(each.getKey()))
-                    : descriptors.contains("L" + each.getKey() + ";"));
+        .anyMatch(each ->
+            existing.names.containsKey(each.getKey())
+                ? !each.getValue().equals(existing.names.get(each.getKey()))
+                : descriptors.contains("L" + each.getKey() + ";"));
   }
 
   private static Class<?> define(Class<?> original, byte[] twin) {
@@ -238,14 +236,13 @@ public final class Twin {
     Renamer renamer = new Renamer(names);
     Map<String, byte[]> renamed = new HashMap<>();
     Map<String, String> originals = new HashMap<>();
-    names.forEach(
-        (original, twin) -> {
-          byte[] file = files.bytes(original);
-          if (file != null) {
-            renamed.put(twin, renamer.rename(file));
-            originals.put(twin, original);
-          }
-        });
+    names.forEach((original, twin) -> {
+      byte[] file = files.bytes(original);
+      if (file != null) {
+        renamed.put(twin, renamer.rename(file));
+        originals.put(twin, original);
+      }
+    });
     ClassSource twins = renamed::get;
     ClassIndex all = new ClassIndex(twins.or(files));
     Map<String, byte[]> built = new LinkedHashMap<>();
@@ -254,10 +251,9 @@ public final class Twin {
         originals.keySet().stream()
             .filter(twin -> !reused.containsKey(originals.get(twin)))
             .toList();
-    newTwins.forEach(
-        twin ->
-            built.put(
-                ApplicationFrames.withOriginalNames(twin), build(all, originals, twin, newTwins)));
+    newTwins.forEach(twin ->
+        built.put(
+            ApplicationFrames.withOriginalNames(twin), build(all, originals, twin, newTwins)));
     return built;
   }
 

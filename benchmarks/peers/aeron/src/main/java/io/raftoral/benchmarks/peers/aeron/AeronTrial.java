@@ -44,16 +44,15 @@ public final class AeronTrial implements Workload {
                 .dirDeleteOnShutdown(true));
     resources.addFirst(driver);
     client =
-        new ClientAgent(
-            listener ->
-                AeronCluster.connect(
-                    new AeronCluster.Context()
-                        .aeronDirectoryName(driver.aeronDirectoryName())
-                        .messageTimeoutNs(TimeUnit.SECONDS.toNanos(30))
-                        .ingressChannel("aeron:udp?term-length=1m")
-                        .ingressEndpoints(layout.ingressEndpoints())
-                        .egressChannel("aeron:udp?endpoint=127.0.0.1:0")
-                        .egressListener(listener)));
+        new ClientAgent(listener ->
+            AeronCluster.connect(
+                new AeronCluster.Context()
+                    .aeronDirectoryName(driver.aeronDirectoryName())
+                    .messageTimeoutNs(TimeUnit.SECONDS.toNanos(30))
+                    .ingressChannel("aeron:udp?term-length=1m")
+                    .ingressEndpoints(layout.ingressEndpoints())
+                    .egressChannel("aeron:udp?endpoint=127.0.0.1:0")
+                    .egressListener(listener)));
     AgentRunner runner = new AgentRunner(Layout.idleStrategy(), ClientAgent::report, null, client);
     AgentRunner.startOnThread(runner);
     resources.addFirst(runner);

@@ -59,12 +59,11 @@ final class Layout {
   /** Returns the members in the format of {@code clusterMembers}. */
   String members() {
     return IntStream.range(0, ports.size())
-        .mapToObj(
-            id ->
-                id
-                    + EnumSet.range(Port.INGRESS, Port.ARCHIVE).stream()
-                        .map(port -> "," + endpoint(id, port))
-                        .collect(Collectors.joining()))
+        .mapToObj(id ->
+            id
+                + EnumSet.range(Port.INGRESS, Port.ARCHIVE).stream()
+                    .map(port -> "," + endpoint(id, port))
+                    .collect(Collectors.joining()))
         .collect(Collectors.joining("|"));
   }
 

@@ -110,10 +110,11 @@ final class ReplicatedDbos implements ReplicatedSystem {
         .getFirst()
         .query(
             """
-        select concat_ws(' ', current_setting('server_version'), 'fsync', current_setting('fsync'),
-          'synchronous_commit', current_setting('synchronous_commit'),
-          string_agg((client_addr, state, sync_state, flush_lag)::text, ' '))
-        from pg_stat_replication""");
+            select concat_ws(' ', current_setting('server_version'), 'fsync', current_setting('fsync'),
+              'synchronous_commit', current_setting('synchronous_commit'),
+              string_agg((client_addr, state, sync_state, flush_lag)::text, ' '))
+            from pg_stat_replication\
+            """);
   }
 
   @Override

@@ -131,13 +131,12 @@ final class RestateServer implements AutoCloseable {
   /** Calls a handler, and completes when it has returned. */
   CompletableFuture<String> call(String service, String handler, String json) {
     return post(ingress + "/" + service + "/" + handler, json)
-        .thenApply(
-            response -> {
-              if (response.statusCode() != 200) {
-                throw new IllegalStateException(response.statusCode() + " " + response.body());
-              }
-              return response.body();
-            });
+        .thenApply(response -> {
+          if (response.statusCode() != 200) {
+            throw new IllegalStateException(response.statusCode() + " " + response.body());
+          }
+          return response.body();
+        });
   }
 
   /** Runs a workflow, or attaches to it if it was already started. */

@@ -148,14 +148,13 @@ public final class SofaJRaftTrial implements Workload {
   private void apply(ByteBuffer entry, ClosedLoop loop, long... numbers) {
     Task task = new Task();
     task.setData(entry);
-    task.setDone(
-        status -> {
-          if (status.isOk()) {
-            loop.completed(numbers);
-          } else {
-            loop.failed(new IllegalStateException(status.toString()));
-          }
-        });
+    task.setDone(status -> {
+      if (status.isOk()) {
+        loop.completed(numbers);
+      } else {
+        loop.failed(new IllegalStateException(status.toString()));
+      }
+    });
     leader.apply(task);
   }
 

@@ -58,11 +58,10 @@ final class DevServer implements AutoCloseable {
       return Path.of(configured);
     }
     return Trial.findProgram("temporal", Trial.searchPath())
-        .orElseThrow(
-            () ->
-                new UnavailableException(
-                    "temporal is not on the PATH. Install the Temporal CLI (micromamba create -p DIR -c conda-forge"
-                        + " temporalio-cli), and add it to the PATH or pass --temporal DIR/bin/temporal"));
+        .orElseThrow(() ->
+            new UnavailableException(
+                "temporal is not on the PATH. Install the Temporal CLI (micromamba create -p DIR -c conda-forge"
+                    + " temporalio-cli), and add it to the PATH or pass --temporal DIR/bin/temporal"));
   }
 
   /** Returns the {@code host:port} of the gRPC frontend. */

@@ -47,12 +47,11 @@ class ServiceTest {
     Bank bank = new Bank();
     VirtualCluster.of(3)
         .register(Checkout.class, bank)
-        .run(
-            cluster -> {
-              cluster.killLeader(EffectMoment.DURING, "charge");
-              cluster.start(Checkout::run, "order-42", "o-1").result();
-              assertThat(bank.ordersByKey.values()).containsExactly("o-1");
-            });
+        .run(cluster -> {
+          cluster.killLeader(EffectMoment.DURING, "charge");
+          cluster.start(Checkout::run, "order-42", "o-1").result();
+          assertThat(bank.ordersByKey.values()).containsExactly("o-1");
+        });
   }
 
   @Test
@@ -70,17 +69,16 @@ class ServiceTest {
     VirtualCluster.of(3)
         .register(Checkout.class, bank)
         .faults(faults)
-        .run(
-            cluster -> {
-              var run = cluster.start(Checkout::run, "order-42", "o-1");
-              cluster.advance(Duration.ofSeconds(1));
-              try {
-                run.cancel("the customer has left");
-              } catch (RefusedException tooLate) {
-                assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
-              }
-              assertThat(run.result()).isEqualTo("receipt of o-1");
-              assertThat(bank.ordersByKey.values()).containsExactly("o-1");
-            });
+        .run(cluster -> {
+          var run = cluster.start(Checkout::run, "order-42", "o-1");
+          cluster.advance(Duration.ofSeconds(1));
+          try {
+            run.cancel("the customer has left");
+          } catch (RefusedException tooLate) {
+            assertThat(tooLate.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+          }
+          assertThat(run.result()).isEqualTo("receipt of o-1");
+          assertThat(bank.ordersByKey.values()).containsExactly("o-1");
+        });
   }
 }

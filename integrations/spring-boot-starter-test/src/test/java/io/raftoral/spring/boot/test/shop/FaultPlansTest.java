@@ -36,13 +36,12 @@ class FaultPlansTest {
         .will(call -> SimulatedCall.taking(Duration.ofMillis(80)).call(() -> refund(refunds)));
     builder
         .faults(faults.with("worker"))
-        .run(
-            cluster -> {
-              assertThat(cluster.start(Repayment::run, "r", "o-1").result()).isEqualTo("refunded");
-              assertThat(refunds).containsExactly("o-1");
-              assertThat(cluster.reliableClient().queues().describe("payments").limits())
-                  .isEqualTo(QueueLimits.atMost(2));
-            });
+        .run(cluster -> {
+          assertThat(cluster.start(Repayment::run, "r", "o-1").result()).isEqualTo("refunded");
+          assertThat(refunds).containsExactly("o-1");
+          assertThat(cluster.reliableClient().queues().describe("payments").limits())
+              .isEqualTo(QueueLimits.atMost(2));
+        });
   }
 
   private static String refund(Set<String> refunds) {

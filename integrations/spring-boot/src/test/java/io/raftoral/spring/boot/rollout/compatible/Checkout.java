@@ -19,15 +19,14 @@ public class Checkout {
 
   /** Charges an order, and waits for its delivery. */
   public String run(String order) {
-    return Workflow.saga(
-        saga -> {
-          if (Workflow.changed("screening")) {
-            screen(order);
-          }
-          charge(order);
-          saga.compensateWith(() -> refund(order));
-          return Workflow.receive("delivered", String.class);
-        });
+    return Workflow.saga(saga -> {
+      if (Workflow.changed("screening")) {
+        screen(order);
+      }
+      charge(order);
+      saga.compensateWith(() -> refund(order));
+      return Workflow.receive("delivered", String.class);
+    });
   }
 
   @SideEffect(timeout = "1m")

@@ -18,12 +18,11 @@ public class Checkout {
 
   /** Charges an order, and waits for its delivery. */
   public String run(String order) {
-    return Workflow.saga(
-        saga -> {
-          charge(order);
-          saga.compensateWith(() -> refund(order));
-          return Workflow.receive("delivered", String.class);
-        });
+    return Workflow.saga(saga -> {
+      charge(order);
+      saga.compensateWith(() -> refund(order));
+      return Workflow.receive("delivered", String.class);
+    });
   }
 
   @SideEffect(timeout = "1m")

@@ -274,11 +274,10 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return present.size() > 1
         && present.stream()
             .map(announced::get)
-            .allMatch(
-                node ->
-                    node == null
-                        ? owners.isInEffect()
-                        : node.announcement().has(Announcement.Flag.OWNERS));
+            .allMatch(node ->
+                node == null
+                    ? owners.isInEffect()
+                    : node.announcement().has(Announcement.Flag.OWNERS));
   }
 
   /** Returns whether every node should own a share of the slots but some have none yet. */
@@ -351,9 +350,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
    */
   public boolean isLimited(String type, int version) {
     return limitedTypes().stream()
-        .anyMatch(
-            candidate ->
-                candidate.type().equals(type) && (version == 0 || candidate.version() == version));
+        .anyMatch(candidate ->
+            candidate.type().equals(type) && (version == 0 || candidate.version() == version));
   }
 
   /**

@@ -171,10 +171,9 @@ public final class Deployments {
     List<Member> members = state.get().members();
     return members.size() == announced.size()
         && announced.stream()
-            .allMatch(
-                each ->
-                    members.contains(
-                        new Member(each.node(), each.name(), each.announcement().build())));
+            .allMatch(each ->
+                members.contains(
+                    new Member(each.node(), each.name(), each.announcement().build())));
   }
 
   /** The newest version of a type that any member has announced; 0 if there is none. */

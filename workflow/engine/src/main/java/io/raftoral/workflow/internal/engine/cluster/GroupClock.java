@@ -131,11 +131,10 @@ public final class GroupClock {
 
   /** Advances the clock to at least the timestamp of an applied command. */
   public void applied(long timeMs) {
-    reading.updateAndGet(
-        before -> {
-          Reading now = advance(before).withAppliedMs(timeMs);
-          return timeMs > now.timeMs ? now.withTime(timeMs, runtime.nanoTime()) : now;
-        });
+    reading.updateAndGet(before -> {
+      Reading now = advance(before).withAppliedMs(timeMs);
+      return timeMs > now.timeMs ? now.withTime(timeMs, runtime.nanoTime()) : now;
+    });
   }
 
   /**
@@ -144,27 +143,25 @@ public final class GroupClock {
    * applied timestamp. Must be called before the first read.
    */
   public void enableSkewCheck() {
-    reading.updateAndGet(
-        before -> {
-          Reading now = before.withMode(false, true, before.correctionMs);
-          return now.appliedMs > 0 ? now.withTime(now.appliedMs, runtime.nanoTime()) : now;
-        });
+    reading.updateAndGet(before -> {
+      Reading now = before.withMode(false, true, before.correctionMs);
+      return now.appliedMs > 0 ? now.withTime(now.appliedMs, runtime.nanoTime()) : now;
+    });
   }
 
   /** Follows the local wall clock from now on, adding {@code correctionMs} to it. */
   public void followWallClock(long correctionMs) {
-    reading.updateAndGet(
-        before -> {
-          Reading now =
-              advance(before.withMode(before.followsWallClock, before.skewChecked, correctionMs))
-                  .withMode(true, before.skewChecked, correctionMs);
-          long wallMs = wallMs(now);
-          // Before anything is applied the clock may go back, because its time has not been
-          // exposed.
-          return wallMs > now.timeMs || now.appliedMs == 0
-              ? now.withTime(wallMs, runtime.nanoTime())
-              : now;
-        });
+    reading.updateAndGet(before -> {
+      Reading now =
+          advance(before.withMode(before.followsWallClock, before.skewChecked, correctionMs))
+              .withMode(true, before.skewChecked, correctionMs);
+      long wallMs = wallMs(now);
+      // Before anything is applied the clock may go back, because its time has not been
+      // exposed.
+      return wallMs > now.timeMs || now.appliedMs == 0
+          ? now.withTime(wallMs, runtime.nanoTime())
+          : now;
+    });
   }
 
   /** Returns the timestamp of the last applied command, or 0 if there is none. */

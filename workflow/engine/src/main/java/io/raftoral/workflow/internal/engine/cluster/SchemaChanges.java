@@ -71,10 +71,9 @@ public final class SchemaChanges {
             .toList();
     classesDiffer =
         allSchemas.stream()
-            .anyMatch(
-                schema ->
-                    !schema.classes().equals(local.classes())
-                        || !schema.numbers().equals(local.numbers()));
+            .anyMatch(schema ->
+                !schema.classes().equals(local.classes())
+                    || !schema.numbers().equals(local.numbers()));
     for (Period period : history) {
       if (period.version == version && !computesNames) {
         retiredMessages.addAll(period.schema.handlers());
@@ -129,15 +128,10 @@ public final class SchemaChanges {
 
   private boolean wasNumber(DecodingLoss.Conversion conversion) {
     return allSchemas.stream()
-        .anyMatch(
-            schema ->
-                counterpartNames(schema, conversion.className())
-                    .anyMatch(
-                        name ->
-                            schema
-                                .numbers()
-                                .getOrDefault(name, Set.of())
-                                .contains(conversion.property())));
+        .anyMatch(schema ->
+            counterpartNames(schema, conversion.className())
+                .anyMatch(name ->
+                    schema.numbers().getOrDefault(name, Set.of()).contains(conversion.property())));
   }
 
   /**
@@ -159,9 +153,8 @@ public final class SchemaChanges {
     return allSchemas.stream()
         .filter(schema -> !schema.classes().keySet().equals(local.classes().keySet()))
         .flatMap(schema -> schema.classes().values().stream())
-        .anyMatch(
-            properties ->
-                keepsNothing ? properties.containsAll(stored) : properties.equals(stored));
+        .anyMatch(properties ->
+            keepsNothing ? properties.containsAll(stored) : properties.equals(stored));
   }
 
   /**
@@ -211,13 +204,10 @@ public final class SchemaChanges {
     return history.reversed().stream()
         .filter(period -> period.version == version)
         .findFirst()
-        .filter(
-            deployed ->
-                deployed.schema.voidEffects().contains(effect)
-                    && !local.voidEffects().contains(effect))
-        .map(
-            _ ->
-                "the side effect was void, so its recorded calls would return null. Give it a new name, behind changed(...)")
+        .filter(deployed ->
+            deployed.schema.voidEffects().contains(effect) && !local.voidEffects().contains(effect))
+        .map(_ ->
+            "the side effect was void, so its recorded calls would return null. Give it a new name, behind changed(...)")
         .orElse(null);
   }
 
@@ -227,13 +217,10 @@ public final class SchemaChanges {
         .filter(period -> period.version == version)
         .findFirst()
         .map(deployed -> deployed.schema.parameterTypes().get(handler))
-        .filter(
-            before ->
-                before.isEmpty()
-                    && !local.parameterTypes().getOrDefault(handler, List.of()).isEmpty())
-        .map(
-            _ ->
-                "its handler had no parameter, and would now receive null. Keep that handler, and add one with a new name")
+        .filter(before ->
+            before.isEmpty() && !local.parameterTypes().getOrDefault(handler, List.of()).isEmpty())
+        .map(_ ->
+            "its handler had no parameter, and would now receive null. Keep that handler, and add one with a new name")
         .orElse(null);
   }
 
@@ -262,21 +249,19 @@ public final class SchemaChanges {
    */
   public @Nullable String checkUnassigned(String variable, Set<String> stored) {
     return allSchemas.stream()
-        .filter(
-            schema ->
-                local.variables().contains(variable) && !schema.variables().contains(variable))
+        .filter(schema ->
+            local.variables().contains(variable) && !schema.variables().contains(variable))
         .flatMap(schema -> stored.stream().filter(schema.variables()::contains))
         .filter(name -> !local.variables().contains(name))
         .findFirst()
-        .map(
-            name ->
-                "the run has stored \""
-                    + name
-                    + "\", but this build has \""
-                    + variable
-                    + "\" instead. If it was renamed, keep the old name, as in @Replicated(name = \""
-                    + name
-                    + "\")")
+        .map(name ->
+            "the run has stored \""
+                + name
+                + "\", but this build has \""
+                + variable
+                + "\" instead. If it was renamed, keep the old name, as in @Replicated(name = \""
+                + name
+                + "\")")
         .orElse(null);
   }
 

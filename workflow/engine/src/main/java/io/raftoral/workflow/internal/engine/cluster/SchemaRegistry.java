@@ -142,10 +142,9 @@ public final class SchemaRegistry {
       TypeVersion type, Local localSchema, SchemaState.Schemas source) {
     List<SchemaChanges.Period> history =
         source.histories().getOrDefault(type.type(), SchemaHistory.EMPTY).entries().stream()
-            .map(
-                each ->
-                    new SchemaChanges.Period(
-                        each.version(), TypeSchema.parse(each.schema()), each.since()))
+            .map(each ->
+                new SchemaChanges.Period(
+                    each.version(), TypeSchema.parse(each.schema()), each.since()))
             .toList();
     List<TypeSchema> announced =
         source.announced().getOrDefault(type.type(), Collections.emptySortedMap()).values().stream()

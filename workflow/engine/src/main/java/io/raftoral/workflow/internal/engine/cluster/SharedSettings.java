@@ -85,12 +85,11 @@ public final class SharedSettings {
     List<NodeSettings.RetentionRule> rules =
         RULE.matcher(described)
             .results()
-            .map(
-                rule ->
-                    new NodeSettings.RetentionRule(
-                        rule.group(1).equals("*") ? null : rule.group(1),
-                        rule.group(2).equals("*") ? null : RunStatus.valueOf(rule.group(2)),
-                        Duration.parse(rule.group(3))))
+            .map(rule ->
+                new NodeSettings.RetentionRule(
+                    rule.group(1).equals("*") ? null : rule.group(1),
+                    rule.group(2).equals("*") ? null : RunStatus.valueOf(rule.group(2)),
+                    Duration.parse(rule.group(3))))
             .sorted(Comparator.comparing(NodeSettings.RetentionRule::period))
             .toList();
     return Optional.of(
@@ -125,17 +124,16 @@ public final class SharedSettings {
     differences =
         nodesByValue.entrySet().stream()
             .filter(each -> each.getValue().size() > 1)
-            .map(
-                each ->
-                    "the setting "
-                        + each.getKey()
-                        + " must be the same on all members, but is "
-                        + each.getValue().values().stream()
-                            .map(String::valueOf)
-                            .collect(Collectors.joining(" and "))
-                        + (PERIODS.contains(each.getKey())
-                            ? "; until then, the longest period of a reachable voter applies"
-                            : ""))
+            .map(each ->
+                "the setting "
+                    + each.getKey()
+                    + " must be the same on all members, but is "
+                    + each.getValue().values().stream()
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(" and "))
+                    + (PERIODS.contains(each.getKey())
+                        ? "; until then, the longest period of a reachable voter applies"
+                        : ""))
             .toList();
   }
 

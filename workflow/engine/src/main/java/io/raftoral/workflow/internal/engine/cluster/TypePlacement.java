@@ -23,10 +23,9 @@ final class TypePlacement {
         labels.stream().sorted().map(Announcement::labelEntry),
         types.stream()
             .filter(type -> !type.runsOn().equals(WorkflowType.EVERY_NODE))
-            .map(
-                type ->
-                    Announcement.placementEntry(
-                        new TypeVersion(type.name(), type.version()), type.runsOn())));
+            .map(type ->
+                Announcement.placementEntry(
+                    new TypeVersion(type.name(), type.version()), type.runsOn())));
   }
 
   /** Returns the types that any of these nodes announces as limited. */

@@ -92,17 +92,14 @@ record TypeSchema(
       payloads.addAll(declared.variables().values());
       declared
           .methods()
-          .forEach(
-              (name, method) -> {
-                parameterTypes.put(
-                    name,
-                    Arrays.stream(method.getGenericParameterTypes())
-                        .map(NumberMeaning::of)
-                        .toList());
-                if (method.getParameterCount() > 1) {
-                  parameters.put(name, ParameterNames.of(method));
-                }
-              });
+          .forEach((name, method) -> {
+            parameterTypes.put(
+                name,
+                Arrays.stream(method.getGenericParameterTypes()).map(NumberMeaning::of).toList());
+            if (method.getParameterCount() > 1) {
+              parameters.put(name, ParameterNames.of(method));
+            }
+          });
     }
     decoded.addAll(0, payloads);
     return new TypeSchema(

@@ -69,33 +69,32 @@ public final class WorkflowTypes {
   /** Describes all types with the signals, updates and queries that they accept. */
   public List<TypeDescription> describe() {
     return types.entrySet().stream()
-        .map(
-            known -> {
-              WorkflowType<?, ?> newest = known.getValue().lastEntry().getValue();
-              Map<String, Type> signals = new TreeMap<>();
-              Map<String, Type> updates = new TreeMap<>();
-              if (newest.code() instanceof SignalTypes code) {
-                signals.putAll(code.signals());
-                updates.putAll(code.updates());
-              } else {
-                for (int version : known.getValue().keySet()) {
-                  SeenMessages seen = seenMessages(known.getKey(), version);
-                  signals.putAll(seen.signals());
-                  updates.putAll(seen.updates());
-                }
-              }
-              signals.keySet().removeIf(CompletionToken::isResponse);
-              Map<String, Type> queries = new TreeMap<>();
-              newest.queries().forEach((name, query) -> queries.put(name, query.argumentType()));
-              return new TypeDescription(
-                  known.getKey(),
-                  versions(known.getKey()),
-                  Shapes.of(newest.inputType()),
-                  shapes(signals),
-                  shapes(updates),
-                  shapes(queries),
-                  searchable(known.getKey()));
-            })
+        .map(known -> {
+          WorkflowType<?, ?> newest = known.getValue().lastEntry().getValue();
+          Map<String, Type> signals = new TreeMap<>();
+          Map<String, Type> updates = new TreeMap<>();
+          if (newest.code() instanceof SignalTypes code) {
+            signals.putAll(code.signals());
+            updates.putAll(code.updates());
+          } else {
+            for (int version : known.getValue().keySet()) {
+              SeenMessages seen = seenMessages(known.getKey(), version);
+              signals.putAll(seen.signals());
+              updates.putAll(seen.updates());
+            }
+          }
+          signals.keySet().removeIf(CompletionToken::isResponse);
+          Map<String, Type> queries = new TreeMap<>();
+          newest.queries().forEach((name, query) -> queries.put(name, query.argumentType()));
+          return new TypeDescription(
+              known.getKey(),
+              versions(known.getKey()),
+              Shapes.of(newest.inputType()),
+              shapes(signals),
+              shapes(updates),
+              shapes(queries),
+              searchable(known.getKey()));
+        })
         .toList();
   }
 
@@ -148,10 +147,9 @@ public final class WorkflowTypes {
   /** Returns all type versions, sorted by name and version. */
   public List<TypeVersion> all() {
     return types.entrySet().stream()
-        .flatMap(
-            type ->
-                type.getValue().keySet().stream()
-                    .map(version -> new TypeVersion(type.getKey(), version)))
+        .flatMap(type ->
+            type.getValue().keySet().stream()
+                .map(version -> new TypeVersion(type.getKey(), version)))
         .toList();
   }
 

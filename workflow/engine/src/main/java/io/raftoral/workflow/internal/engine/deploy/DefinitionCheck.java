@@ -93,14 +93,12 @@ public final class DefinitionCheck {
     }
     String type = subject.substring(TYPE.length());
     return capabilities.types().versions(type).stream()
-        .map(
-            version ->
-                capabilities.deployments().schemas().changes(type, version).checkParameters())
+        .map(version ->
+            capabilities.deployments().schemas().changes(type, version).checkParameters())
         .filter(Objects::nonNull)
         .findFirst()
-        .map(
-            problem ->
-                RunProblem.of(RunProblem.Kind.DIVERGED, problem + ", or register a new version"))
+        .map(problem ->
+            RunProblem.of(RunProblem.Kind.DIVERGED, problem + ", or register a new version"))
         .orElse(null);
   }
 

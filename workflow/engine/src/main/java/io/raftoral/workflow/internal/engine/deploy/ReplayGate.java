@@ -243,10 +243,9 @@ public final class ReplayGate {
         now.blockedRuns(),
         now.regressions(),
         deployments.pendingMarkers().stream()
-            .map(
-                each ->
-                    new BuildStatus.PendingMarker(
-                        each.type(), each.version(), each.changeId(), each.waitingFor()))
+            .map(each ->
+                new BuildStatus.PendingMarker(
+                    each.type(), each.version(), each.changeId(), each.waitingFor()))
             .toList());
   }
 
@@ -459,11 +458,10 @@ public final class ReplayGate {
       boolean inFlight =
           !subjects.isEmpty()
               || pending.values().stream()
-                  .anyMatch(
-                      each ->
-                          each.fromScan()
-                              || !each.target().subject().isEmpty()
-                                  && !blocked.contains(each.target().number()));
+                  .anyMatch(each ->
+                      each.fromScan()
+                          || !each.target().subject().isEmpty()
+                              && !blocked.contains(each.target().number()));
       sampling = (inFlight || !openRuns.hasReturnedSample()) && checkDurationMs < SAMPLE_MS;
     }
     if (blocked.makeSpace(this::mayBeRegression)) {
@@ -685,10 +683,9 @@ public final class ReplayGate {
 
   private boolean hasMixedBuilds() {
     return capabilities.nodes().stream()
-        .anyMatch(
-            member ->
-                capabilities.isMember(member.node())
-                    && !deployments.buildOf(member.node()).equals(status.id()));
+        .anyMatch(member ->
+            capabilities.isMember(member.node())
+                && !deployments.buildOf(member.node()).equals(status.id()));
   }
 
   private long electionMs() {

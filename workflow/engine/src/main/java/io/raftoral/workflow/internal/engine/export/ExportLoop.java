@@ -184,14 +184,13 @@ final class ExportLoop {
   private List<FinishedRun> read(
       Map<ExportPosition, Integer> slots, ExportProgress from, GroupMetadata meta) {
     List<FinishedRun> runs = new ArrayList<>();
-    slots.forEach(
-        (position, slot) -> {
-          if (from.skipped().contains(position)) {
-            LOG.warn("exporter {} skips run {}, as an operator requested", name, position.run());
-          } else {
-            runs.add(new StoredRun(services, meta, slot, position.run()));
-          }
-        });
+    slots.forEach((position, slot) -> {
+      if (from.skipped().contains(position)) {
+        LOG.warn("exporter {} skips run {}, as an operator requested", name, position.run());
+      } else {
+        runs.add(new StoredRun(services, meta, slot, position.run()));
+      }
+    });
     return List.copyOf(runs);
   }
 

@@ -80,12 +80,11 @@ final class RunGroups {
                 .reversed()
                 .thenComparing(Map.Entry::getKey))
         .limit(MAX_GROUPS)
-        .map(
-            each -> {
-              Totals sum = each.getValue();
-              long meanDurationMs = sum.completed == 0 ? -1 : sum.totalDurationMs / sum.completed;
-              return new Group(name(each.getKey()), sum.runs, sum.open, sum.failed, meanDurationMs);
-            })
+        .map(each -> {
+          Totals sum = each.getValue();
+          long meanDurationMs = sum.completed == 0 ? -1 : sum.totalDurationMs / sum.completed;
+          return new Group(name(each.getKey()), sum.runs, sum.open, sum.failed, meanDurationMs);
+        })
         .toList();
   }
 

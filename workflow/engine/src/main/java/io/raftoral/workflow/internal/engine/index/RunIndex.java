@@ -441,12 +441,9 @@ public final class RunIndex {
   private boolean applyEvent(IndexEvent event) {
     switch (event) {
       case IndexEvent.Flagged(RunInfo info) ->
-          SearchableFields.OPERATOR_NAMES.forEach(
-              name ->
-                  table.updateValue(
-                      info.run(),
-                      name,
-                      Objects.requireNonNullElse(searchable.value(info, name), "")));
+          SearchableFields.OPERATOR_NAMES.forEach(name ->
+              table.updateValue(
+                  info.run(), name, Objects.requireNonNullElse(searchable.value(info, name), "")));
       case IndexEvent.Ended endEvent -> {
         table.updateValue(endEvent.run(), RunSearch.WAITING, "");
         table.updateValue(endEvent.run(), RunSearch.FAILING, "");

@@ -155,12 +155,11 @@ final class RunScan {
     freeTextMatcher = table.valueDictionary().containing(freeText);
     valueConditions =
         conditions.stream()
-            .map(
-                each ->
-                    new ValueCondition(
-                        each.getKey(),
-                        table.valueColumn(each.getKey()),
-                        table.valueDictionary().matching(each.getValue())))
+            .map(each ->
+                new ValueCondition(
+                    each.getKey(),
+                    table.valueColumn(each.getKey()),
+                    table.valueDictionary().matching(each.getValue())))
             .toList();
     matchingFailures =
         search.failure().isEmpty()

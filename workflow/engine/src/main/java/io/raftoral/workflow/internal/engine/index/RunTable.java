@@ -370,12 +370,11 @@ final class RunTable {
   /** Returns all attributes of a row. */
   Row row(int row) {
     Map<String, String> rowValues = new LinkedHashMap<>();
-    values.forEach(
-        (name, column) -> {
-          if (row < column.length && column[row] != ValueDictionary.NONE) {
-            rowValues.put(name, valueDictionary.text(column[row]));
-          }
-        });
+    values.forEach((name, column) -> {
+      if (row < column.length && column[row] != ValueDictionary.NONE) {
+        rowValues.put(name, valueDictionary.text(column[row]));
+      }
+    });
     return new Row(
         runs[row],
         slot(row),
@@ -548,12 +547,11 @@ final class RunTable {
    */
   long[] countFailures(int type, int statusBits, boolean onlyNewest) {
     long[] sums = new long[failureDictionary.size()];
-    failureCounts.forEach(
-        (key, tally) -> {
-          if ((type < 0 || type == key.type()) && (1 << key.status() & statusBits) != 0) {
-            sums[key.failure()] += onlyNewest ? tally.newest : tally.runs;
-          }
-        });
+    failureCounts.forEach((key, tally) -> {
+      if ((type < 0 || type == key.type()) && (1 << key.status() & statusBits) != 0) {
+        sums[key.failure()] += onlyNewest ? tally.newest : tally.runs;
+      }
+    });
     return sums;
   }
 

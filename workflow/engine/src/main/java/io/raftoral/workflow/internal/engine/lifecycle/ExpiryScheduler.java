@@ -155,9 +155,8 @@ final class ExpiryScheduler implements ProposalListener {
     // The applier enforces this limit too. Checking it here avoids commands without effect.
     long exportedBeforeMs = new ExportReader(services.reader()).exportedBeforeMs();
     return index.watermarks().entrySet().stream()
-        .filter(
-            watermark ->
-                watermark.getValue() < Math.min(exportedBeforeMs, cutoffMs(watermark.getKey())))
+        .filter(watermark ->
+            watermark.getValue() < Math.min(exportedBeforeMs, cutoffMs(watermark.getKey())))
         .sorted(
             Comparator.comparingLong(
                 watermark -> watermark.getValue() - cutoffMs(watermark.getKey())))

@@ -206,10 +206,9 @@ public final class PayloadCollector {
     List<String> page = list(folder, cursor.equals(folder) ? "" : cursor);
     Set<String> objects =
         page.stream()
-            .filter(
-                name ->
-                    name.substring(folder.length()).matches(LargeValues.FILE_NAME)
-                        && tags.contains(LargeValues.tagIn(name)))
+            .filter(name ->
+                name.substring(folder.length()).matches(LargeValues.FILE_NAME)
+                    && tags.contains(LargeValues.tagIn(name)))
             .collect(Collectors.toCollection(TreeSet::new));
     if (!objects.isEmpty() && !current.mayDeleteIn(folder)) {
       throw new RefusedException(

@@ -543,12 +543,11 @@ public final class Runs {
   public void ownershipChanged() {
     services.tasks().onOwnershipChanged();
     pendingActivations.clear();
-    hosts.forEach(
-        (run, host) -> {
-          if (!host.refreshOwnership(true)) {
-            pendingActivations.add(run);
-          }
-        });
+    hosts.forEach((run, host) -> {
+      if (!host.refreshOwnership(true)) {
+        pendingActivations.add(run);
+      }
+    });
     scheduleActivationBatch();
     services.permits().onOwnershipChanged();
     services.effectAdmission().onOwnershipChanged();
@@ -601,20 +600,18 @@ public final class Runs {
     services.permits().pauses().load(services.reader());
     hold.reload();
     Map<Long, RunHost> previousHosts = new TreeMap<>(hosts);
-    awake.forEach(
-        (info, head) -> {
-          RunHost host = previousHosts.remove(info.run());
-          if (host == null) {
-            startReplica(info, head);
-          } else {
-            host.onSnapshotRestored(head);
-          }
-        });
-    previousHosts.forEach(
-        (run, host) -> {
-          removeHost(run);
-          host.closeAndDiscard();
-        });
+    awake.forEach((info, head) -> {
+      RunHost host = previousHosts.remove(info.run());
+      if (host == null) {
+        startReplica(info, head);
+      } else {
+        host.onSnapshotRestored(head);
+      }
+    });
+    previousHosts.forEach((run, host) -> {
+      removeHost(run);
+      host.closeAndDiscard();
+    });
     if (!services.crashGuard().isRecovering()) {
       services.crashGuard().forgetFinished(services.reader());
     }

@@ -289,14 +289,13 @@ final class SlotHandoff {
   private void assign(Map<Holder, BitSet> moves, OwnerTable owners) {
     BitSet slotsToAssign = new BitSet();
     List<Command.AssignSlots.Assignment> assignments = new ArrayList<>();
-    moves.forEach(
-        (to, share) -> {
-          // An empty assignment would stand for all slots.
-          if (!share.isEmpty()) {
-            slotsToAssign.or(share);
-            assignments.add(new Command.AssignSlots.Assignment(share, to));
-          }
-        });
+    moves.forEach((to, share) -> {
+      // An empty assignment would stand for all slots.
+      if (!share.isEmpty()) {
+        slotsToAssign.or(share);
+        assignments.add(new Command.AssignSlots.Assignment(share, to));
+      }
+    });
     if (slotsToAssign.isEmpty()) {
       return;
     }

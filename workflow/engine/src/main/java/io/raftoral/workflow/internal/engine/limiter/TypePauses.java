@@ -19,15 +19,14 @@ public final class TypePauses {
   /** Replaces the view, at startup or after a snapshot. */
   public void load(StateReader reader) {
     Map<String, Applied.TypePaused> stored = new HashMap<>();
-    reader.queues(
-        queue -> {
-          if (queue.hasPause()) {
-            var pause = queue.getPause();
-            stored.put(
-                pause.getType(),
-                new Applied.TypePaused(pause.getType(), pause.getSinceMs(), pause.getUntilMs()));
-          }
-        });
+    reader.queues(queue -> {
+      if (queue.hasPause()) {
+        var pause = queue.getPause();
+        stored.put(
+            pause.getType(),
+            new Applied.TypePaused(pause.getType(), pause.getSinceMs(), pause.getUntilMs()));
+      }
+    });
     latest = stored;
   }
 

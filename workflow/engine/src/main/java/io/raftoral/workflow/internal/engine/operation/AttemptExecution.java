@@ -160,19 +160,16 @@ abstract sealed class AttemptExecution<R extends @Nullable Object>
     Runnable onTimeout = () -> branch.effects().onTimeout(running);
     EngineRuntime.@Nullable Cancellable timeoutTimer = startTimeout(onTimeout);
     progress.watchHeartbeat(options.heartbeatTimeoutMs(), onTimeout);
-    runApplicationCode(
-        () -> {
-          try (WorkflowLog.MdcScope _ =
-              WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number())) {
-            codeEnd =
-                new End<>(
-                    ScopedValue.where(Current.EFFECT, effect).call(() -> invoke(effect)),
-                    null,
-                    false);
-          } catch (Throwable any) {
-            codeEnd = new End<>(null, any, false);
-          }
-        });
+    runApplicationCode(() -> {
+      try (WorkflowLog.MdcScope _ =
+          WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number())) {
+        codeEnd =
+            new End<>(
+                ScopedValue.where(Current.EFFECT, effect).call(() -> invoke(effect)), null, false);
+      } catch (Throwable any) {
+        codeEnd = new End<>(null, any, false);
+      }
+    });
     if (timeoutTimer != null) {
       timeoutTimer.cancel();
     }

@@ -106,10 +106,8 @@ public final class BranchWaits {
                 branch.incarnation().host().requests().steps().getDecisionsList().reversed()) {
               if ((decision.getEffect().isEmpty() || decision.getEffect().equals(effect))
                   && decision.getLimitsList().stream()
-                      .anyMatch(
-                          limit ->
-                              limit.getJournal().equals(journal)
-                                  && position <= limit.getPosition())) {
+                      .anyMatch(limit ->
+                          limit.getJournal().equals(journal) && position <= limit.getPosition())) {
                 return new Outcome.TimerFired(
                     context.services().clock().nowMs(), decision.getAction());
               }

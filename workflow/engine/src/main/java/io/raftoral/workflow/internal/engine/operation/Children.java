@@ -225,20 +225,18 @@ final class Children {
     givenUpByHandlers.stream()
         .filter(id -> unawaited.containsKey(id) && context.ledger().children().isOpen(id))
         .min(Comparator.naturalOrder())
-        .ifPresent(
-            id ->
-                context.warn(
-                    RunWarning.CHILD_CANCELLED,
-                    "the wait for child \""
-                        + id
-                        + "\" was cancelled, and the run ended before the child; check whether its work must be undone."
-                        + " Start it in a saga, after registering its compensation"));
+        .ifPresent(id ->
+            context.warn(
+                RunWarning.CHILD_CANCELLED,
+                "the wait for child \""
+                    + id
+                    + "\" was cancelled, and the run ended before the child; check whether its work must be undone."
+                    + " Start it in a saga, after registering its compensation"));
     boolean wereAllCancelled = context.wasCancelled();
     unawaited.entrySet().stream()
-        .filter(
-            child ->
-                isUnreceived(
-                    child.getKey(), wereAllCancelled || child.getValue() == Unawaited.CANCELLED))
+        .filter(child ->
+            isUnreceived(
+                child.getKey(), wereAllCancelled || child.getValue() == Unawaited.CANCELLED))
         .map(Map.Entry::getKey)
         .sorted()
         .forEach(id -> context.ledger().onChildLeft(context.work(), id, Cause.UNRECEIVED));
@@ -257,11 +255,10 @@ final class Children {
     ids.stream()
         .filter(context.ledger().children()::isOpen)
         .findFirst()
-        .ifPresent(
-            id ->
-                context.warn(
-                    RunWarning.CHILD_CANCELLED,
-                    "the end of this run cancelled the open child \"" + id + "\"" + advice));
+        .ifPresent(id ->
+            context.warn(
+                RunWarning.CHILD_CANCELLED,
+                "the end of this run cancelled the open child \"" + id + "\"" + advice));
   }
 
   private Set<String> openOf(BranchPath branch) {

@@ -103,8 +103,7 @@ final class ExecutionRecorder {
    * timeout.
    */
   void onResult() {
-    permitHolders.forEach(
-        id ->
-            services.propose(new Command.EndExecution(services.clock().nowMs(), epoch, id, true)));
+    permitHolders.forEach(id ->
+        services.propose(new Command.EndExecution(services.clock().nowMs(), epoch, id, true)));
   }
 }

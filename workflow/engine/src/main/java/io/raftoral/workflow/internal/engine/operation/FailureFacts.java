@@ -97,13 +97,12 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
         && !provesNotExecuted()
         && causes().noneMatch(each -> each.type().endsWith("ConnectTimeoutException"))
         && causes()
-            .anyMatch(
-                each ->
-                    isTimeout(each)
-                        || INTERRUPTS.stream().anyMatch(each::isA)
-                        // Its subclasses mean that no connection was established.
-                        || each.type().equals(SocketException.class.getName())
-                        || each.isA(EOFException.class.getName()));
+            .anyMatch(each ->
+                isTimeout(each)
+                    || INTERRUPTS.stream().anyMatch(each::isA)
+                    // Its subclasses mean that no connection was established.
+                    || each.type().equals(SocketException.class.getName())
+                    || each.isA(EOFException.class.getName()));
   }
 
   /** Whether the code lists the failure, or it shows that no request was sent. */
@@ -117,11 +116,10 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
   /** Whether a cause is an I/O error other than a file system's refusal. */
   boolean hasNetworkCause() {
     return causes()
-        .anyMatch(
-            each ->
-                each.isA(IOException.class.getName())
-                    && !each.isA(FileSystemException.class.getName())
-                    && !each.isA(FileNotFoundException.class.getName()));
+        .anyMatch(each ->
+            each.isA(IOException.class.getName())
+                && !each.isA(FileSystemException.class.getName())
+                && !each.isA(FileNotFoundException.class.getName()));
   }
 
   boolean hasIoCause() {
@@ -131,10 +129,9 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
   /** A client that retries by itself may attach the failures of its earlier requests. */
   private boolean isConnectError() {
     return causes()
-            .anyMatch(
-                each ->
-                    each.type().endsWith("ConnectTimeoutException")
-                        || CONNECT_ERRORS.stream().anyMatch(each::isA))
+            .anyMatch(each ->
+                each.type().endsWith("ConnectTimeoutException")
+                    || CONNECT_ERRORS.stream().anyMatch(each::isA))
         && causes()
             .flatMap(each -> each.origin().suppressed().stream())
             .map(earlier -> new FailureFacts(earlier, policy))

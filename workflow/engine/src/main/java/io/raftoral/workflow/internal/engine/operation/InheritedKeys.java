@@ -31,10 +31,9 @@ final class InheritedKeys {
 
   private InheritedKeys(List<InheritedKey> keys) {
     restartPosition = keys.isEmpty() ? 0 : keys.getFirst().getRestartPosition();
-    keys.forEach(
-        key ->
-            unused.put(
-                BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(restartPosition), key));
+    keys.forEach(key ->
+        unused.put(
+            BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(restartPosition), key));
   }
 
   static InheritedKeys of(List<InheritedKey> keys) {
@@ -89,10 +88,9 @@ final class InheritedKeys {
     return unused.isEmpty()
         ? null
         : unused.entrySet().stream()
-            .filter(
-                each ->
-                    each.getValue().getEffect().equals(effect)
-                        && each.getKey().path().size() != branch.path().size())
+            .filter(each ->
+                each.getValue().getEffect().equals(effect)
+                    && each.getKey().path().size() != branch.path().size())
             .min(Map.Entry.comparingByKey())
             .map(Map.Entry::getValue)
             .orElse(null);

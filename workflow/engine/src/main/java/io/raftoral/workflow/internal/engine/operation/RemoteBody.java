@@ -154,12 +154,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
    * returned the result, which may happen long before the run has finished replaying.
    */
   EngineRuntime.Cancellable startTimeout(Runnable onTimeout) {
-    return timeout.start(
-        () -> {
-          if (!adopted || !offer.hasReturned()) {
-            onTimeout.run();
-          }
-        });
+    return timeout.start(() -> {
+      if (!adopted || !offer.hasReturned()) {
+        onTimeout.run();
+      }
+    });
   }
 
   /** Withdraws the offer, and returns whether it is certain that no worker has started the task. */

@@ -273,12 +273,11 @@ public final class RunCode implements RunProgram {
       O result =
           context
               .handlers()
-              .<O>runAndFinishHandlers(
-                  () -> {
-                    O returned = workflowType.code().run(context, input);
-                    context.startMessages().onYield();
-                    return returned;
-                  });
+              .<O>runAndFinishHandlers(() -> {
+                O returned = workflowType.code().run(context, input);
+                context.startMessages().onYield();
+                return returned;
+              });
       byte[] json =
           payloads.encode("the result of " + info.workflowId(), workflowType.resultType(), result);
       int max = services.maxValueBytes(info);

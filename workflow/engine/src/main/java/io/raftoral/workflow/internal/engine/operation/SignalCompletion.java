@@ -93,13 +93,8 @@ final class SignalCompletion<T> implements Completion<T> {
           context.has(RecordedRule.DECRYPTED_COMPLETION_ERRORS)
               ? context
                   .branch()
-                  .withCodec(
-                      () ->
-                          context
-                              .services()
-                              .config()
-                              .envelopes()
-                              .open(what, received.decodeError()))
+                  .withCodec(() ->
+                      context.services().config().envelopes().open(what, received.decodeError()))
               : received.decodeError();
       throw new PayloadException(what + " received an unreadable response: " + reason);
     }

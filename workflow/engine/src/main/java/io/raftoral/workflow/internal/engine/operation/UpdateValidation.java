@@ -40,11 +40,10 @@ final class UpdateValidation {
     context
         .branch()
         .journal()
-        .replayOutOfTurnBefore(
-            outcome ->
-                outcome == null || outcome instanceof Outcome.LimitReached
-                    ? rejects
-                    : isRejection(outcome, requestId));
+        .replayOutOfTurnBefore(outcome ->
+            outcome == null || outcome instanceof Outcome.LimitReached
+                ? rejects
+                : isRejection(outcome, requestId));
     Outcome next = context.branch().journal().peekNext();
     if (next == null || next instanceof Outcome.LimitReached) {
       return validatorFailure == null ? null : marked(validatorFailure);

@@ -132,13 +132,12 @@ final class ApplyWatch {
     runtime.schedule(
         times.transferTimeoutMs(),
         () ->
-            group.status(
-                raft -> {
-                  if (!stopped && raft.role() == RoleName.LEADER && raft.term() == term) {
-                    transferWithRetry(
-                        TransferTargets.next(node, raft.node(), raft.confState().voters()), term);
-                  }
-                }));
+            group.status(raft -> {
+              if (!stopped && raft.role() == RoleName.LEADER && raft.term() == term) {
+                transferWithRetry(
+                    TransferTargets.next(node, raft.node(), raft.confState().voters()), term);
+              }
+            }));
   }
 
   /** Stops retrying transfers. */

@@ -157,13 +157,12 @@ public final class CommandRelay {
 
     @Override
     public void refused(Reason reason, long leader) {
-      withLock(
-          () -> {
-            awaitsNextTerm = reason == Reason.NOT_LEADER && isWanted() && sent.contains(this);
-            if (!awaitsNextTerm) {
-              sent.remove(this);
-            }
-          });
+      withLock(() -> {
+        awaitsNextTerm = reason == Reason.NOT_LEADER && isWanted() && sent.contains(this);
+        if (!awaitsNextTerm) {
+          sent.remove(this);
+        }
+      });
       if (awaitsNextTerm) {
         return;
       }
@@ -353,16 +352,15 @@ public final class CommandRelay {
 
   /** Resends a bundle until it is acknowledged or a later term begins. */
   private void resendBundle(Bundle bundle) {
-    withLock(
-        () -> {
-          if (inFlight == bundle && !stopped) {
-            if (role.term() == bundle.term && role.leader() != Message.NOBODY && !role.leads()) {
-              sendBundle(bundle, role.leader());
-            } else {
-              runtime.schedule(RESEND_DELAY_MS, () -> resendBundle(bundle));
-            }
-          }
-        });
+    withLock(() -> {
+      if (inFlight == bundle && !stopped) {
+        if (role.term() == bundle.term && role.leader() != Message.NOBODY && !role.leads()) {
+          sendBundle(bundle, role.leader());
+        } else {
+          runtime.schedule(RESEND_DELAY_MS, () -> resendBundle(bundle));
+        }
+      }
+    });
   }
 
   private void onResponse(Bundle bundle, @Nullable Answer answer) {
@@ -418,11 +416,10 @@ public final class CommandRelay {
 
   /** Records the current leader and term. */
   public void onRoleChange(RoleChange change) {
-    withLock(
-        () -> {
-          role = change;
-          send();
-        });
+    withLock(() -> {
+      role = change;
+      send();
+    });
   }
 
   /**
@@ -431,22 +428,19 @@ public final class CommandRelay {
    */
   public void onApplied(List<Committed> batch) {
     List<ProposalListener> lostCommandListeners = new ArrayList<>();
-    withLock(
-        () -> {
-          for (Committed entry : batch) {
-            if (entry.term() > appliedTerm) {
-              beginTerm(entry.term(), lostCommandListeners);
-            }
-            if (entry instanceof Committed.Commands commands
-                && !(sent.isEmpty() && inFlight == null)) {
-              commands.read(
-                  (bytes, at, length) ->
-                      matchApplied(bytes, at, at + length, lostCommandListeners));
-            }
-            appliedIndex = entry.index();
-          }
-          send();
-        });
+    withLock(() -> {
+      for (Committed entry : batch) {
+        if (entry.term() > appliedTerm) {
+          beginTerm(entry.term(), lostCommandListeners);
+        }
+        if (entry instanceof Committed.Commands commands && !(sent.isEmpty() && inFlight == null)) {
+          commands.read(
+              (bytes, at, length) -> matchApplied(bytes, at, at + length, lostCommandListeners));
+        }
+        appliedIndex = entry.index();
+      }
+      send();
+    });
     refuse(lostCommandListeners, Reason.NOT_LEADER);
   }
 
@@ -503,26 +497,24 @@ public final class CommandRelay {
    */
   public void onRestored(long index, long term) {
     List<ProposalListener> lostCommandListeners = new ArrayList<>();
-    withLock(
-        () -> {
-          appliedIndex = index;
-          if (term > appliedTerm) {
-            beginTerm(term, lostCommandListeners);
-          }
-          sent.removeIf(item -> item.index <= index && lostCommandListeners.add(item.listener));
-          send();
-        });
+    withLock(() -> {
+      appliedIndex = index;
+      if (term > appliedTerm) {
+        beginTerm(term, lostCommandListeners);
+      }
+      sent.removeIf(item -> item.index <= index && lostCommandListeners.add(item.listener));
+      send();
+    });
     refuse(lostCommandListeners, Reason.NOT_LEADER);
   }
 
   /** Stops sending and discards pending commands. */
   public void stop() {
     stopped = true;
-    withLock(
-        () -> {
-          unsent.clear();
-          sent.clear();
-          inFlight = null;
-        });
+    withLock(() -> {
+      unsent.clear();
+      sent.clear();
+      inFlight = null;
+    });
   }
 }

@@ -165,9 +165,8 @@ final class EjectionPolicy {
   private boolean canSpare(View view, long node) {
     long healthy =
         view.voters.stream()
-            .filter(
-                voter ->
-                    voter != node && !view.drained.contains(voter) && outliers.isHealthy(voter))
+            .filter(voter ->
+                voter != node && !view.drained.contains(voter) && outliers.isHealthy(voter))
             .count();
     return view.voters.size() > 2 && healthy > view.voters.size() / 2;
   }

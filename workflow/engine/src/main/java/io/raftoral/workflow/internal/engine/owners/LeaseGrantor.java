@@ -360,10 +360,8 @@ final class LeaseGrantor {
 
           @Override
           public void failed() {
-            requests.forEach(
-                each ->
-                    each.response.complete(
-                        refused("no quorum has confirmed this node's leadership")));
+            requests.forEach(each ->
+                each.response.complete(refused("no quorum has confirmed this node's leadership")));
           }
         });
   }
@@ -500,9 +498,8 @@ final class LeaseGrantor {
     long ownerTimeoutNanos = times.ownerTimeoutMs() * NANOS_PER_MS;
     return owners.owners().stream()
         .filter(holder -> !revoking.containsKey(holder))
-        .mapToLong(
-            holder ->
-                (ownerTimeoutNanos - nanosSinceRenewal(holder) + NANOS_PER_MS - 1) / NANOS_PER_MS)
+        .mapToLong(holder ->
+            (ownerTimeoutNanos - nanosSinceRenewal(holder) + NANOS_PER_MS - 1) / NANOS_PER_MS)
         .filter(remainingMs -> remainingMs > 0)
         .reduce(times.checkIntervalMs(), Math::min);
   }
@@ -646,10 +643,8 @@ final class LeaseGrantor {
     }
     long others =
         renewals.values().stream()
-            .filter(
-                last ->
-                    last.receivedNanos - sinceNanos >= 0
-                        && last.request.gone().contains(holder.node()))
+            .filter(last ->
+                last.receivedNanos - sinceNanos >= 0 && last.request.gone().contains(holder.node()))
             .map(last -> last.request.holder().node())
             .filter(node -> node != self.node())
             .distinct()
@@ -696,21 +691,20 @@ final class LeaseGrantor {
     long now = runtime.nanoTime();
     Set<Holder> live = new TreeSet<>(Placement.BY_NODE);
     List<Holder> staleHolders = new ArrayList<>();
-    renewals.forEach(
-        (holder, last) -> {
-          // Do not evict earlier: without an entry, a process's timeout counts from the election.
-          if (now - last.receivedNanos
-              > Math.max(2 * times.ownerTimeoutMs(), times.graceTimeoutMs()) * NANOS_PER_MS) {
-            staleHolders.add(holder);
-          } else if (last.grantCount > 0
-              && filter.test(last.request)
-              && now - last.receivedNanos <= times.livenessWindowMs() * NANOS_PER_MS
-              && (last.lag.isCaughtUp() || owners.owners().contains(holder))
-              && policy.isMember(holder.node())
-              && policy.hasAnnounced(holder.node())) {
-            live.add(holder);
-          }
-        });
+    renewals.forEach((holder, last) -> {
+      // Do not evict earlier: without an entry, a process's timeout counts from the election.
+      if (now - last.receivedNanos
+          > Math.max(2 * times.ownerTimeoutMs(), times.graceTimeoutMs()) * NANOS_PER_MS) {
+        staleHolders.add(holder);
+      } else if (last.grantCount > 0
+          && filter.test(last.request)
+          && now - last.receivedNanos <= times.livenessWindowMs() * NANOS_PER_MS
+          && (last.lag.isCaughtUp() || owners.owners().contains(holder))
+          && policy.isMember(holder.node())
+          && policy.hasAnnounced(holder.node())) {
+        live.add(holder);
+      }
+    });
     staleHolders.forEach(renewals::remove);
     return live;
   }

@@ -119,12 +119,11 @@ final class LeaseWitnesses {
           return answer instanceof Answer.ExtensionAge age
               && age.ageMs() >= times.ownerTimeoutMs() + 2 * elapsedMs;
         };
-    withVoters(
-        voters -> {
-          if (beganNanos - voters.sinceNanos >= MILLISECONDS.toNanos(times.ownerTimeoutMs())) {
-            askMajority(voters, new Request.AskExtensionAge(self, owner), expired, onConfirmed);
-          }
-        });
+    withVoters(voters -> {
+      if (beganNanos - voters.sinceNanos >= MILLISECONDS.toNanos(times.ownerTimeoutMs())) {
+        askMajority(voters, new Request.AskExtensionAge(self, owner), expired, onConfirmed);
+      }
+    });
   }
 
   /** Serves a request as a witness. */

@@ -76,42 +76,39 @@ final class Outliers {
   /** Adds one sample. Call this five times per second. */
   void add(Map<Long, HealthReport> reports, List<Long> voters) {
     nodes.values().removeIf(history -> ++history.missedSamples > MAX_MISSED_SAMPLES);
-    reports.forEach(
-        (node, report) -> {
-          History history = nodes.get(node);
-          if (history == null || !history.report.getHolder().equals(report.getHolder())) {
-            history = new History();
-            nodes.put(node, history);
-          }
-          history.missedSamples = 0;
-          history.report = report;
-          history.syncMs = report.getSyncMs() > 0 ? report.getSyncMs() : history.syncMs;
-          long[] delaysMs =
-              reports.values().stream()
-                  .filter(peer -> peer.containsDelayMs(node))
-                  .mapToLong(peer -> peer.getDelayMsOrThrow(node))
-                  .sorted()
-                  .toArray();
-          // A single link does not show which of its ends is slow.
-          history.delayMs = delaysMs.length < 2 ? -1 : delaysMs[0];
-        });
-    reports.forEach(
-        (node, report) -> {
-          History history = Objects.requireNonNull(nodes.get(node));
-          boolean slowDisk =
-              report.getWarm()
-                  && standsOut(
-                      report.getSyncMs(), worstOfOthers(node, voters, each -> each.syncMs));
-          boolean slowResponses =
-              report.getWarm()
-                  && standsOut(history.delayMs, worstOfOthers(node, voters, each -> each.delayMs));
-          history.slowDisk.add(slowDisk);
-          history.unmaskedDisk.add(
-              slowDisk && (report.getApplyLagMs() > 0 || report.getSyncMs() > HUNG_SYNC_MS));
-          history.slowResponses.add(slowResponses);
-          history.slowSyncMs = slowDisk ? report.getSyncMs() : history.slowSyncMs;
-          history.slowDelayMs = slowResponses ? history.delayMs : history.slowDelayMs;
-        });
+    reports.forEach((node, report) -> {
+      History history = nodes.get(node);
+      if (history == null || !history.report.getHolder().equals(report.getHolder())) {
+        history = new History();
+        nodes.put(node, history);
+      }
+      history.missedSamples = 0;
+      history.report = report;
+      history.syncMs = report.getSyncMs() > 0 ? report.getSyncMs() : history.syncMs;
+      long[] delaysMs =
+          reports.values().stream()
+              .filter(peer -> peer.containsDelayMs(node))
+              .mapToLong(peer -> peer.getDelayMsOrThrow(node))
+              .sorted()
+              .toArray();
+      // A single link does not show which of its ends is slow.
+      history.delayMs = delaysMs.length < 2 ? -1 : delaysMs[0];
+    });
+    reports.forEach((node, report) -> {
+      History history = Objects.requireNonNull(nodes.get(node));
+      boolean slowDisk =
+          report.getWarm()
+              && standsOut(report.getSyncMs(), worstOfOthers(node, voters, each -> each.syncMs));
+      boolean slowResponses =
+          report.getWarm()
+              && standsOut(history.delayMs, worstOfOthers(node, voters, each -> each.delayMs));
+      history.slowDisk.add(slowDisk);
+      history.unmaskedDisk.add(
+          slowDisk && (report.getApplyLagMs() > 0 || report.getSyncMs() > HUNG_SYNC_MS));
+      history.slowResponses.add(slowResponses);
+      history.slowSyncMs = slowDisk ? report.getSyncMs() : history.slowSyncMs;
+      history.slowDelayMs = slowResponses ? history.delayMs : history.slowDelayMs;
+    });
   }
 
   private @Nullable History reporting(long node) {

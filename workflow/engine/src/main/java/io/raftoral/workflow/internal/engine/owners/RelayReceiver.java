@@ -99,11 +99,10 @@ final class RelayReceiver {
     if (lastBundles.put(holder, bundle) == null) {
       lastBundles
           .keySet()
-          .removeIf(
-              other ->
-                  other.node() == holder.node()
-                      && other.life() < holder.life()
-                      && !isOwner.test(other));
+          .removeIf(other ->
+              other.node() == holder.node()
+                  && other.life() < holder.life()
+                  && !isOwner.test(other));
     }
   }
 

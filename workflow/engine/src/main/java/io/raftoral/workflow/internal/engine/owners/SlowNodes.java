@@ -140,9 +140,8 @@ public final class SlowNodes {
   private void publishPeers(HealthReport own, Map<Long, HealthReport> reports, List<Long> voters) {
     List<Holder> upToDate =
         reports.values().stream()
-            .filter(
-                each ->
-                    each.getLeader() != Message.NOBODY && each.getApplyLagMs() < RELAY_AFTER_MS / 2)
+            .filter(each ->
+                each.getLeader() != Message.NOBODY && each.getApplyLagMs() < RELAY_AFTER_MS / 2)
             .map(SlowNodes::holder)
             .filter(each -> !each.equals(self))
             .sorted(Comparator.comparing(each -> outliers.finding(each.node()) != null))
@@ -176,11 +175,10 @@ public final class SlowNodes {
     impaired = now;
     for (ImpairedNode node : now) {
       if (before.stream()
-          .noneMatch(
-              old ->
-                  old.node().equals(node.node())
-                      && old.state().equals(node.state())
-                      && old.cause().equals(node.cause()))) {
+          .noneMatch(old ->
+              old.node().equals(node.node())
+                  && old.state().equals(node.state())
+                  && old.cause().equals(node.cause()))) {
         LOG.warn("Node {}: {}", node.node(), node.message());
       }
     }

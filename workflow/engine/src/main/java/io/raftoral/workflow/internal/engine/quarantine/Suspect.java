@@ -70,9 +70,8 @@ record Suspect(Location location, int crashes, int evidence) {
     Map<Long, List<Suspect>> involved = new LinkedHashMap<>();
     executing.stream()
         .collect(groupingBy(Location::run, LinkedHashMap::new, toList()))
-        .forEach(
-            (run, threads) ->
-                involved.put(run, ofRun(threads, earlier.getOrDefault(run, List.of()))));
+        .forEach((run, threads) ->
+            involved.put(run, ofRun(threads, earlier.getOrDefault(run, List.of()))));
     List<List<Suspect>> runsInTrial =
         involved.values().stream()
             .filter(run -> run.stream().anyMatch(Suspect::crashedInTrial))
@@ -80,11 +79,10 @@ record Suspect(Location location, int crashes, int evidence) {
     if (runsInTrial.size() == 1) {
       List<Suspect> soleRun = runsInTrial.getFirst();
       int added = executing.getFirst().run() == soleRun.getFirst().run() ? QUARANTINE_EVIDENCE : 1;
-      soleRun.replaceAll(
-          each ->
-              each.crashedInTrial()
-                  ? new Suspect(each.location, each.crashes, each.evidence + added)
-                  : each);
+      soleRun.replaceAll(each ->
+          each.crashedInTrial()
+              ? new Suspect(each.location, each.crashes, each.evidence + added)
+              : each);
     }
     involved.values().forEach(run -> run.sort(MOST_SUSPECT_FIRST));
     earlier.forEach(involved::putIfAbsent);

@@ -435,10 +435,9 @@ public final class EngineViews {
     List<Result.Failure> chain = failure.withCauses().toList();
     boolean timedOut =
         chain.stream()
-            .flatMap(
-                each ->
-                    Stream.concat(
-                        Stream.of(each.type(), each.message()), each.origin().lines().stream()))
+            .flatMap(each ->
+                Stream.concat(
+                    Stream.of(each.type(), each.message()), each.origin().lines().stream()))
             .anyMatch(part -> part.contains(HistoryFacts.TIMEOUT));
     if (timedOut || chain.stream().noneMatch(each -> Envelopes.isEmbeddedIn(each.message()))) {
       facts.setTimedOut(timedOut);

@@ -176,10 +176,9 @@ final class QueueDiagnosis {
       IdentityHashMap<Obstacle, Boolean> blocking = new IdentityHashMap<>();
       for (RunRef run : runs.reversed()) {
         if (waits(run).stream()
-            .anyMatch(
-                wait ->
-                    wait.obstacles().stream()
-                        .noneMatch(each -> blocking.computeIfAbsent(each, this::blocks)))) {
+            .anyMatch(wait ->
+                wait.obstacles().stream()
+                    .noneMatch(each -> blocking.computeIfAbsent(each, this::blocks)))) {
           graph.put(run, List.of());
           removed = true;
         }
@@ -269,14 +268,12 @@ final class QueueDiagnosis {
                 RunPermit::key,
                 LinkedHashMap::new,
                 Collectors.mapping(RunPermit::run, Collectors.toList())))
-        .forEach(
-            (key, runs) -> {
-              if (runs.size() >= limits.runningPerKey()) {
-                byKey.put(
-                    key,
-                    new Obstacle(runs, limits.runningPerKey(), "key \"" + key + "\" in " + name));
-              }
-            });
+        .forEach((key, runs) -> {
+          if (runs.size() >= limits.runningPerKey()) {
+            byKey.put(
+                key, new Obstacle(runs, limits.runningPerKey(), "key \"" + key + "\" in " + name));
+          }
+        });
     boolean full = limits.running() > 0 && heldPermits.size() >= limits.running();
     return new QueueLimitsInUse(
         full

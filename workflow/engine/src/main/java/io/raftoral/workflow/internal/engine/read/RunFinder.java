@@ -213,20 +213,18 @@ public final class RunFinder {
         continue;
       }
       rawActivities(info, head).stream()
-          .filter(
-              activity ->
-                  activity.until() != null
-                      && !activity.kind().equals("effect")
-                      && activity.until().isBefore(before))
+          .filter(activity ->
+              activity.until() != null
+                  && !activity.kind().equals("effect")
+                  && activity.until().isBefore(before))
           .min(Comparator.comparing(activity -> Objects.requireNonNull(activity.until())))
-          .ifPresent(
-              activity ->
-                  due.add(
-                      new RunMatches.Match(
-                          summary(info, head, List.of(activity)),
-                          parentWorkflowId(info),
-                          "",
-                          searchable.values(info))));
+          .ifPresent(activity ->
+              due.add(
+                  new RunMatches.Match(
+                      summary(info, head, List.of(activity)),
+                      parentWorkflowId(info),
+                      "",
+                      searchable.values(info))));
     }
     List<RunMatches.Match> remaining =
         due.stream()

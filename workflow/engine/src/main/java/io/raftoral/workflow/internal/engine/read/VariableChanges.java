@@ -199,12 +199,11 @@ public final class VariableChanges {
       // Only collections have these types, and their variables need not be named like their fields.
       declared
           .variables()
-          .forEach(
-              (field, fieldType) -> {
-                if (Set.of(List.class, Map.class).contains(TypeRef.of(fieldType).rawClass())) {
-                  names.remove(field);
-                }
-              });
+          .forEach((field, fieldType) -> {
+            if (Set.of(List.class, Map.class).contains(TypeRef.of(fieldType).rawClass())) {
+              names.remove(field);
+            }
+          });
     }
     names.addAll(uses.collections());
     names.addAll(uses.variables());

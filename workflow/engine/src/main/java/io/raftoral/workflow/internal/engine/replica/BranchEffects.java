@@ -232,14 +232,13 @@ public final class BranchEffects {
     if (branch.journal().hasIntent()) {
       return false;
     }
-    branch.parkUntil(
-        () -> {
-          boolean admitted = mayProposeIntent();
-          if (admitted) {
-            executionRightPosition = NOT_APPENDED;
-          }
-          return admitted;
-        });
+    branch.parkUntil(() -> {
+      boolean admitted = mayProposeIntent();
+      if (admitted) {
+        executionRightPosition = NOT_APPENDED;
+      }
+      return admitted;
+    });
     turn.acquire();
     branch.journal().produce(new Outcome.EffectIntent(effect));
     turn.yieldTurn();
@@ -320,18 +319,17 @@ public final class BranchEffects {
     while (!attempt.hasBegun) {
       CascadeWait.await(branch, host, services);
       attempt.hasWaited = false;
-      branch.parkUntil(
-          () -> {
-            if (attempt.hasWaited && services.capabilities().hasDeferredWork()) {
-              return true;
-            }
-            if (isNewWork) {
-              throwIfTypePaused();
-            }
-            attempt.hasWaited = true;
-            attempt.hasBegun = tryBegin(effect);
-            return attempt.hasBegun;
-          });
+      branch.parkUntil(() -> {
+        if (attempt.hasWaited && services.capabilities().hasDeferredWork()) {
+          return true;
+        }
+        if (isNewWork) {
+          throwIfTypePaused();
+        }
+        attempt.hasWaited = true;
+        attempt.hasBegun = tryBegin(effect);
+        return attempt.hasBegun;
+      });
     }
   }
 

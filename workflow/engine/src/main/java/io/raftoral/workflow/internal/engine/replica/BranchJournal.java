@@ -694,11 +694,10 @@ public final class BranchJournal {
       writer.flush();
     }
     boolean[] committed = {false};
-    branch.parkUntil(
-        () -> {
-          committed[0] = order.checkConfirmedOrRegister(sequence, branch);
-          return committed[0] || interrupted.getAsBoolean();
-        });
+    branch.parkUntil(() -> {
+      committed[0] = order.checkConfirmedOrRegister(sequence, branch);
+      return committed[0] || interrupted.getAsBoolean();
+    });
     return committed[0];
   }
 

@@ -374,9 +374,8 @@ public final class BranchScope {
     Map<String, InheritedVariables.Inherited> own = new TreeMap<>();
     // A branch that takes turns has inherited no snapshot of its ancestors' variables.
     for (BranchScope each = this; each != null; each = branch.turn() == null ? null : each.parent) {
-      each.variables.forEach(
-          (name, variable) ->
-              own.putIfAbsent(name, new InheritedVariables.Inherited(variable, variable.get())));
+      each.variables.forEach((name, variable) ->
+          own.putIfAbsent(name, new InheritedVariables.Inherited(variable, variable.get())));
     }
     return ancestorValues.with(own);
   }

@@ -321,12 +321,11 @@ public final class Incarnation {
    * timeout.
    */
   void openSaga(Branch branch) {
-    branch.parkUntil(
-        () -> {
-          boolean allowed = host.allowsSaga();
-          openSagas += allowed ? 1 : 0;
-          return allowed;
-        });
+    branch.parkUntil(() -> {
+      boolean allowed = host.allowsSaga();
+      openSagas += allowed ? 1 : 0;
+      return allowed;
+    });
   }
 
   /** Unregisters a saga that has ended. */
@@ -515,10 +514,8 @@ public final class Incarnation {
   boolean hasReplayedAll() {
     return mainEnded
         || branches().stream()
-            .allMatch(
-                branch ->
-                    branch.isFinished()
-                        || !branch.isRunning() && branch.journal().reader().isAtEnd());
+            .allMatch(branch ->
+                branch.isFinished() || !branch.isRunning() && branch.journal().reader().isAtEnd());
   }
 
   /** Creates a branch that was {@linkplain #prepareForks registered} before. */

@@ -98,9 +98,8 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       }
     }
     return found.stream()
-        .map(
-            each ->
-                new RunThread(each.activity, Watchdog.frames(each.thread.stackTrace(), MAX_FRAMES)))
+        .map(each ->
+            new RunThread(each.activity, Watchdog.frames(each.thread.stackTrace(), MAX_FRAMES)))
         .toList();
   }
 

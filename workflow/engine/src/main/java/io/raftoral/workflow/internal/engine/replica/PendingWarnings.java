@@ -30,11 +30,10 @@ final class PendingWarnings {
 
   /** Shadows call this too, because they may become the author of the next entry. */
   void add(RunWarning warning) {
-    pending.updateAndGet(
-        earlier ->
-            earlier.size() < MAX_PENDING
-                ? Stream.concat(earlier.stream(), Stream.of(warning)).toList()
-                : earlier);
+    pending.updateAndGet(earlier ->
+        earlier.size() < MAX_PENDING
+            ? Stream.concat(earlier.stream(), Stream.of(warning)).toList()
+            : earlier);
   }
 
   /** Called for a replayed entry, whose author has recorded the same warnings. */

@@ -109,10 +109,8 @@ public final class QueryReplica {
           case FAILED ->
               // The run may have been deleted meanwhile.
               reader.newestEntries(info(), head.main().next(), 1).stream()
-                  .anyMatch(
-                      last ->
-                          last.outcome() instanceof Outcome.Ended end
-                              && !concernsValue(end.result()));
+                  .anyMatch(last ->
+                      last.outcome() instanceof Outcome.Ended end && !concernsValue(end.result()));
           default -> false;
         };
     return decidedByCode ? head.status() : null;

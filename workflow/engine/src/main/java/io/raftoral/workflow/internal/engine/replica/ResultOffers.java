@@ -73,11 +73,10 @@ public final class ResultOffers {
     EngineRuntime.Cancellable expiry =
         runtime.schedule(EXPIRY_MS, () -> offer.end.complete(Optional.empty()));
     var _ =
-        offer.end.whenComplete(
-            (_, _) -> {
-              offers.remove(offer);
-              expiry.cancel();
-            });
+        offer.end.whenComplete((_, _) -> {
+          offers.remove(offer);
+          expiry.cancel();
+        });
   }
 
   /**
@@ -117,10 +116,8 @@ public final class ResultOffers {
             && offer.timer < entry.position()) {
           offer.end.complete(
               Optional.ofNullable(fired.supplied())
-                  .filter(
-                      each ->
-                          offer.isTaken
-                              && each.getRequestId().equals(offer.result.getRequestId())));
+                  .filter(each ->
+                      offer.isTaken && each.getRequestId().equals(offer.result.getRequestId())));
         }
       }
     }

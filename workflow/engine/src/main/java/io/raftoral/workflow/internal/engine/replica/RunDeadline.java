@@ -168,11 +168,10 @@ final class RunDeadline {
     int shortSteps = operation.isLongRunning() ? 0 : 1;
     heldShortSteps.addAndGet(shortSteps);
     try {
-      branch.parkUntil(
-          () -> {
-            timedOut[0] = host.isTimedOut();
-            return timedOut[0] || interrupted.getAsBoolean();
-          });
+      branch.parkUntil(() -> {
+        timedOut[0] = host.isTimedOut();
+        return timedOut[0] || interrupted.getAsBoolean();
+      });
     } finally {
       heldShortSteps.addAndGet(-shortSteps);
     }
@@ -492,10 +491,9 @@ final class RunDeadline {
     Incarnation incarnation = host.incarnation();
     return incarnation == null
         || incarnation.branches().stream()
-            .anyMatch(
-                branch ->
-                    !branch.journal().writer().allConfirmed()
-                        || !branch.isFinished() && mayBeInEffect(branch));
+            .anyMatch(branch ->
+                !branch.journal().writer().allConfirmed()
+                    || !branch.isFinished() && mayBeInEffect(branch));
   }
 
   private static boolean mayBeInEffect(Branch branch) {

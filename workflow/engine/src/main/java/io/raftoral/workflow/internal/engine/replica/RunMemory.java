@@ -486,16 +486,15 @@ public final class RunMemory {
       return loadedOwned.stream()
           .filter(account -> account.bytes >= minBytes)
           .max(Comparator.comparingLong(account -> account.bytes))
-          .map(
-              account ->
-                  "workflow \""
-                      + account.resident.workflowId()
-                      + "\" is charged "
-                      + account.bytes
-                      + " of the "
-                      + budgetBytes
-                      + " bytes of maxRunMemoryBytes, because every value that it has received"
-                      + " counts; return less from its steps, or split it with child workflows or continueAsNew")
+          .map(account ->
+              "workflow \""
+                  + account.resident.workflowId()
+                  + "\" is charged "
+                  + account.bytes
+                  + " of the "
+                  + budgetBytes
+                  + " bytes of maxRunMemoryBytes, because every value that it has received"
+                  + " counts; return less from its steps, or split it with child workflows or continueAsNew")
           .orElse(null);
     }
   }

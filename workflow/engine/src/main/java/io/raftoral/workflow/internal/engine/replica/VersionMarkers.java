@@ -36,12 +36,11 @@ public final class VersionMarkers {
     if (journal.isPastHandlerEnd() || host.isProbe() && isPastMarkerAtEnd(operation)) {
       return 0;
     }
-    journal.replayOutOfTurnBefore(
-        next ->
-            next == null
-                ? chooseVersion(operation) > 0
-                : next instanceof Outcome.VersionMarked marker
-                    && marker.changeId().equals(operation.changeId()));
+    journal.replayOutOfTurnBefore(next ->
+        next == null
+            ? chooseVersion(operation) > 0
+            : next instanceof Outcome.VersionMarked marker
+                && marker.changeId().equals(operation.changeId()));
     if (!journal.awaitEntryOrActive(true)) {
       return NO_VERSION;
     }

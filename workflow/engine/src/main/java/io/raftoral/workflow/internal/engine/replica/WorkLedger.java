@@ -494,13 +494,12 @@ public final class WorkLedger {
     if (replayedWarnings.isEmpty() || !journal.isLive()) {
       return;
     }
-    replayedWarnings.forEach(
-        (warning, wasDiscarded) -> {
-          if (wasDiscarded.getAsBoolean()
-              && replayedWarnings.remove(warning) != null
-              && reader.warnings(info).stream().noneMatch(each -> each.message().equals(warning))) {
-            journal.warn(warning);
-          }
-        });
+    replayedWarnings.forEach((warning, wasDiscarded) -> {
+      if (wasDiscarded.getAsBoolean()
+          && replayedWarnings.remove(warning) != null
+          && reader.warnings(info).stream().noneMatch(each -> each.message().equals(warning))) {
+        journal.warn(warning);
+      }
+    });
   }
 }

@@ -539,11 +539,10 @@ public final class EngineRequests {
     List<Proposal> removed = new ArrayList<>();
     pending
         .values()
-        .removeIf(
-            proposals -> {
-              proposals.removeIf(proposal -> filter.test(proposal) && removed.add(proposal));
-              return proposals.isEmpty();
-            });
+        .removeIf(proposals -> {
+          proposals.removeIf(proposal -> filter.test(proposal) && removed.add(proposal));
+          return proposals.isEmpty();
+        });
     removed.forEach(proposal -> adjustPendingCount(proposal, -1));
     return removed;
   }
@@ -666,10 +665,9 @@ public final class EngineRequests {
       // The request may be a start whose signal was rejected by the run, or whose run was rejected
       // by the queue.
       removeAnswered(Key.start(request.workflowId(), request.respondsTo()))
-          .forEach(
-              proposal ->
-                  proposal.answer.completeExceptionally(
-                      Objects.requireNonNull(RequestErrors.refusal(request, proposal.command))));
+          .forEach(proposal ->
+              proposal.answer.completeExceptionally(
+                  Objects.requireNonNull(RequestErrors.refusal(request, proposal.command))));
     }
   }
 
@@ -680,12 +678,11 @@ public final class EngineRequests {
   public void onAppliedUpTo(long index, long term, long open) {
     openRuns = open;
     removePending(proposal -> proposal.isLost(index, term))
-        .forEach(
-            proposal ->
-                proposal.answer.completeExceptionally(
-                    proposal.maybeInSnapshot
-                        ? unconfirmed(proposal.request)
-                        : noLeader(proposal.request)));
+        .forEach(proposal ->
+            proposal.answer.completeExceptionally(
+                proposal.maybeInSnapshot
+                    ? unconfirmed(proposal.request)
+                    : noLeader(proposal.request)));
   }
 
   /**

@@ -257,24 +257,22 @@ final class FailedSteps {
     BranchPath path =
         BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(key.getRestartPosition());
     return branches.entrySet().stream()
-        .noneMatch(
-            each ->
-                each.getValue().lastEffect >= key.getFromPosition()
-                    && each.getKey().withoutPositionsAfter(key.getRestartPosition()).equals(path));
+        .noneMatch(each ->
+            each.getValue().lastEffect >= key.getFromPosition()
+                && each.getKey().withoutPositionsAfter(key.getRestartPosition()).equals(path));
   }
 
   /** Whether a compensation has run that was registered just before the call, or its branch. */
   boolean isCompensated(Call call) {
     String branch = call.branch.label();
     return compensations.stream()
-        .anyMatch(
-            registered -> {
-              String label = registered.substring(0, registered.lastIndexOf('.') + 1);
-              long position = Long.parseLong(registered.substring(label.length()));
-              return label.equals(branch)
-                  ? position >= call.previous && position < call.first.position()
-                  : branch.startsWith(label);
-            });
+        .anyMatch(registered -> {
+          String label = registered.substring(0, registered.lastIndexOf('.') + 1);
+          long position = Long.parseLong(registered.substring(label.length()));
+          return label.equals(branch)
+              ? position >= call.previous && position < call.first.position()
+              : branch.startsWith(label);
+        });
   }
 
   /** Returns the warning about retrying a call whose key the called service may have forgotten. */

@@ -56,15 +56,14 @@ final class KeyInheritance {
         .map(FailedSteps.Call::name)
         .distinct()
         .limit(StepCommands.MAX_NAMED_STEPS)
-        .forEach(
-            name ->
-                keys.addWarnings(
-                    FailedSteps.warning(
-                        "the restart repeats step "
-                            + name
-                            + " with a new operation key, although its failed attempts in run "
-                            + source.run()
-                            + " may have succeeded; check that it does not take effect twice. Unlike restart, retryStep keeps the key")));
+        .forEach(name ->
+            keys.addWarnings(
+                FailedSteps.warning(
+                    "the restart repeats step "
+                        + name
+                        + " with a new operation key, although its failed attempts in run "
+                        + source.run()
+                        + " may have succeeded; check that it does not take effect twice. Unlike restart, retryStep keeps the key")));
     return keys.build();
   }
 
@@ -161,12 +160,11 @@ final class KeyInheritance {
   /** Returns where in the main journal the total timeouts started that expire by {@code endMs}. */
   List<Long> timeoutStarts(long endMs) {
     return failed.calls.stream()
-        .filter(
-            call ->
-                call.deadlineMs != 0
-                    && call.deadlineMs <= endMs
-                    && call.journal.equals(BranchPath.MAIN)
-                    && call.drops(position, call.first.position()))
+        .filter(call ->
+            call.deadlineMs != 0
+                && call.deadlineMs <= endMs
+                && call.journal.equals(BranchPath.MAIN)
+                && call.drops(position, call.first.position()))
         .map(call -> call.firstPosition() - 1)
         .toList();
   }

@@ -158,11 +158,10 @@ final class RestartCommands {
     /** Returns the copied outcomes of each branch. */
     List<Command.Restart.BranchPrefix> parts() {
       List<Command.Restart.BranchPrefix> parts = new ArrayList<>();
-      outcomes.forEach(
-          (branch, list) ->
-              parts.add(
-                  new Command.Restart.BranchPrefix(
-                      branch, list, timesMs.getOrDefault(branch, List.of()))));
+      outcomes.forEach((branch, list) ->
+          parts.add(
+              new Command.Restart.BranchPrefix(
+                  branch, list, timesMs.getOrDefault(branch, List.of()))));
       return parts;
     }
   }

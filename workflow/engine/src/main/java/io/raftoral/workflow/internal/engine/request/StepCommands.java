@@ -55,10 +55,9 @@ final class StepCommands {
       List<FailedSteps.Call> calls = waitingCalls(failed, request);
       Map<String, Long> limits = new TreeMap<>();
       calls.forEach(call -> limits.merge(call.journal.label(), call.timer, Math::max));
-      limits.forEach(
-          (journal, position) ->
-              decision.addLimits(
-                  StepDecision.Limit.newBuilder().setJournal(journal).setPosition(position)));
+      limits.forEach((journal, position) ->
+          decision.addLimits(
+              StepDecision.Limit.newBuilder().setJournal(journal).setPosition(position)));
       if (!request.fail()) {
         calls.stream()
             .flatMap(call -> failed.expiryWarning(call, nowMs).stream())

@@ -85,14 +85,12 @@ record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteS
     runs.offerResult(offer, run, head.isAsleep());
     return offer
         .end()
-        .handle(
-            (recorded, failure) -> {
-              if (failure instanceof PayloadException wrongType) {
-                throw refusal(
-                    DecodingErrors.forSender(wrongType, config.envelopes(), request.json()));
-              }
-              return completed(recorded.orElseThrow(this::unconfirmed));
-            });
+        .handle((recorded, failure) -> {
+          if (failure instanceof PayloadException wrongType) {
+            throw refusal(DecodingErrors.forSender(wrongType, config.envelopes(), request.json()));
+          }
+          return completed(recorded.orElseThrow(this::unconfirmed));
+        });
   }
 
   /** Responds to a request whose ID is known. */

@@ -142,12 +142,10 @@ final class CarrierDemand {
     samples++;
     Map<Long, CpuUsage> previousUsage = cpuUsage;
     cpuUsage = new HashMap<>();
-    cpuNanos.forEach(
-        (carrier, nanos) -> {
-          CpuUsage use = previousUsage.get(carrier);
-          cpuUsage.put(
-              carrier, use != null && use.nanos == nanos ? use : new CpuUsage(nanos, samples));
-        });
+    cpuNanos.forEach((carrier, nanos) -> {
+      CpuUsage use = previousUsage.get(carrier);
+      cpuUsage.put(carrier, use != null && use.nanos == nanos ? use : new CpuUsage(nanos, samples));
+    });
     int windowSamples = Math.max(1, Math.ceilDiv(busyCarriers, baseParallelism));
     return (int)
         cpuUsage.values().stream()

@@ -95,15 +95,14 @@ final class Carriers {
     Thread.ofPlatform()
         .daemon()
         .name("raftoral-carriers-activate")
-        .start(
-            () -> {
-              int allowed = MAX_QUEUED_TASKS - pool.getQueuedSubmissionCount();
-              for (int i = 0;
-                  i < allowed && pool.getActiveThreadCount() == active && needed.getAsBoolean();
-                  i++) {
-                var _ = pool.externalSubmit(NO_OP);
-              }
-            })
+        .start(() -> {
+          int allowed = MAX_QUEUED_TASKS - pool.getQueuedSubmissionCount();
+          for (int i = 0;
+              i < allowed && pool.getActiveThreadCount() == active && needed.getAsBoolean();
+              i++) {
+            var _ = pool.externalSubmit(NO_OP);
+          }
+        })
         .join();
   }
 }

@@ -50,11 +50,8 @@ public final class ThreadStacks {
   /** Whether the engine is reading the replicated state, which can be slow in any workflow. */
   public static boolean isReadingState(StackTraceElement[] stack) {
     return Arrays.stream(stack)
-        .anyMatch(
-            frame ->
-                frame
-                    .getClassName()
-                    .startsWith("io.raftoral.workflow.internal.engine.state.store."));
+        .anyMatch(frame ->
+            frame.getClassName().startsWith("io.raftoral.workflow.internal.engine.state.store."));
   }
 
   /** The innermost frame of application code. */

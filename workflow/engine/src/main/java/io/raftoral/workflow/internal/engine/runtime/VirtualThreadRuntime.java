@@ -248,11 +248,10 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
     @Override
     public void wake() {
-      submit(
-          () -> {
-            woken.set(true);
-            LockSupport.unpark(thread);
-          });
+      submit(() -> {
+        woken.set(true);
+        LockSupport.unpark(thread);
+      });
     }
 
     @Override

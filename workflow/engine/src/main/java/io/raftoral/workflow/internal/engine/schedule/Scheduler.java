@@ -285,19 +285,18 @@ public final class Scheduler {
     skippingSchedules.clear();
     loggedMissingQueues.clear();
     boolean[] allUpToDate = {true};
-    reader.forEachSchedule(
-        schedule -> {
-          reportSkips(schedule.id(), schedule);
-          QueueEntry entry = schedule.queue();
-          updateFailureState(
-              schedule.id(),
-              schedule.progress().isFailing(),
-              entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
-          if (schedule.timing() instanceof ScheduleTiming.Cron cron) {
-            trackZone(cron.zone());
-            allUpToDate[0] &= !retimeIfStale(schedule, nowMs);
-          }
-        });
+    reader.forEachSchedule(schedule -> {
+      reportSkips(schedule.id(), schedule);
+      QueueEntry entry = schedule.queue();
+      updateFailureState(
+          schedule.id(),
+          schedule.progress().isFailing(),
+          entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
+      if (schedule.timing() instanceof ScheduleTiming.Cron cron) {
+        trackZone(cron.zone());
+        allUpToDate[0] &= !retimeIfStale(schedule, nowMs);
+      }
+    });
     checkedTerm = allUpToDate[0] ? term : Proposer.PASSIVE;
   }
 

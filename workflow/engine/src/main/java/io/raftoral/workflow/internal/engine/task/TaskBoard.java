@@ -317,12 +317,11 @@ public final class TaskBoard {
    */
   public boolean tryRecordAll() {
     boolean[] done = {true};
-    update(
-        () -> {
-          closing = true;
-          done[0] = takes.values().stream().allMatch(take -> take.responded);
-          List.copyOf(leases.all()).forEach(lease -> done[0] &= !leases.recordNow(lease));
-        });
+    update(() -> {
+      closing = true;
+      done[0] = takes.values().stream().allMatch(take -> take.responded);
+      List.copyOf(leases.all()).forEach(lease -> done[0] &= !leases.recordNow(lease));
+    });
     return done[0];
   }
 
@@ -398,14 +397,13 @@ public final class TaskBoard {
    */
   public Offer offer(String name, String workflowId, long sinceMs, Runnable onReserved) {
     Offer offer = new Offer(workflowId, sinceMs, onReserved);
-    update(
-        () -> {
-          offer.number = ++offers;
-          offer.queue = queue(name);
-          offer.queue.open++;
-          offer.queue.waiting.add(offer);
-          wakeOnePoll(offer.queue);
-        });
+    update(() -> {
+      offer.number = ++offers;
+      offer.queue = queue(name);
+      offer.queue.open++;
+      offer.queue.waiting.add(offer);
+      wakeOnePoll(offer.queue);
+    });
     return offer;
   }
 
@@ -527,29 +525,28 @@ public final class TaskBoard {
      * @param onNews wakes the body when it should call {@link #takeNews}
      */
     public void start(TaskExecution prepared, int slot, Epoch recordIn, Runnable onNews) {
-      update(
-          () -> {
-            if (state == State.ENDED) {
-              // The attempt was discarded or abandoned while its body prepared the input.
-              return;
-            }
-            execution = prepared;
-            ownerSlot = slot;
-            epoch = recordIn;
-            lease = null;
-            wake = onNews;
-            queue().waiting.remove(this);
-            state = State.READY;
-            if (!stalled.isEmpty()) {
-              stalled.clear();
-              scheduleWakeAll(WAKE_ALL_MS);
-            }
-            if (take == null) {
-              requeue(this);
-            } else {
-              respondIfComplete(take);
-            }
-          });
+      update(() -> {
+        if (state == State.ENDED) {
+          // The attempt was discarded or abandoned while its body prepared the input.
+          return;
+        }
+        execution = prepared;
+        ownerSlot = slot;
+        epoch = recordIn;
+        lease = null;
+        wake = onNews;
+        queue().waiting.remove(this);
+        state = State.READY;
+        if (!stalled.isEmpty()) {
+          stalled.clear();
+          scheduleWakeAll(WAKE_ALL_MS);
+        }
+        if (take == null) {
+          requeue(this);
+        } else {
+          respondIfComplete(take);
+        }
+      });
     }
 
     /** Like {@link #start}, for an adopted execution, whose worker already has the input. */
@@ -600,15 +597,14 @@ public final class TaskBoard {
      * false if no worker has it.
      */
     public boolean requestStop() {
-      update(
-          () -> {
-            if (lease == null) {
-              end(this, false);
-            } else {
-              lease.stopRequested = true;
-              var _ = leases.recordNow(lease);
-            }
-          });
+      update(() -> {
+        if (lease == null) {
+          end(this, false);
+        } else {
+          lease.stopRequested = true;
+          var _ = leases.recordNow(lease);
+        }
+      });
       return mayHaveStarted();
     }
 
@@ -659,12 +655,11 @@ public final class TaskBoard {
      *     continues
      */
     public void withdraw(boolean resumable) {
-      update(
-          () -> {
-            if (state != State.EVICTED && state != State.LOADING) {
-              end(this, resumable);
-            }
-          });
+      update(() -> {
+        if (state != State.EVICTED && state != State.LOADING) {
+          end(this, resumable);
+        }
+      });
     }
 
     /** Returns whether the offer's run may be evicted from memory now. */
@@ -780,19 +775,18 @@ public final class TaskBoard {
   private CompletableFuture<Answer> poll(Request.AwaitTasks request) {
     Poll poll = new Poll(request.worker());
     List<TaskQueue> watchedQueues = new ArrayList<>();
-    update(
-        () -> {
-          onContact(request.worker(), request.names());
-          if (hasTasks(request.names(), request.worker())) {
-            afterUnlock.add(poll::wake);
-            return;
-          }
-          request.names().forEach(name -> watchedQueues.add(queue(name)));
-          watchedQueues.forEach(queue -> queue.polls.add(poll));
-          if (!stalled.isEmpty()) {
-            scheduleWakeAll(PROBE_INTERVAL_MS);
-          }
-        });
+    update(() -> {
+      onContact(request.worker(), request.names());
+      if (hasTasks(request.names(), request.worker())) {
+        afterUnlock.add(poll::wake);
+        return;
+      }
+      request.names().forEach(name -> watchedQueues.add(queue(name)));
+      watchedQueues.forEach(queue -> queue.polls.add(poll));
+      if (!stalled.isEmpty()) {
+        scheduleWakeAll(PROBE_INTERVAL_MS);
+      }
+    });
     Futures.whenEnded(
         poll.response,
         () -> {
@@ -1199,14 +1193,13 @@ public final class TaskBoard {
           .forEach(queue -> workersByTask.putIfAbsent(queue.name, 0));
       runningByTask.keySet().forEach(name -> workersByTask.putIfAbsent(name, 0));
       List<TaskStatus.Demand> tasks = new ArrayList<>();
-      workersByTask.forEach(
-          (name, count) ->
-              tasks.add(
-                  demand(
-                      queues.getOrDefault(name, new TaskQueue(name, false)),
-                      runningByTask.getOrDefault(name, 0),
-                      count,
-                      clockMs)));
+      workersByTask.forEach((name, count) ->
+          tasks.add(
+              demand(
+                  queues.getOrDefault(name, new TaskQueue(name, false)),
+                  runningByTask.getOrDefault(name, 0),
+                  count,
+                  clockMs)));
       return new TaskStatus(tasks, connected, List.of());
     }
   }

@@ -150,12 +150,11 @@ final class TaskLeases {
         runtime.schedule(
             Math.max(0, delayMs),
             () ->
-                board.update(
-                    () -> {
-                      if (isCurrent(lease)) {
-                        action.run();
-                      }
-                    }));
+                board.update(() -> {
+                  if (isCurrent(lease)) {
+                    action.run();
+                  }
+                }));
   }
 
   private static void cancelTimer(TaskLease lease) {
@@ -293,15 +292,14 @@ final class TaskLeases {
     Futures.whenEnded(
         barrier,
         () ->
-            board.update(
-                () -> {
-                  if (!barrier.isCompletedExceptionally()) {
-                    ids.stream()
-                        .filter(this::isAbsent)
-                        .forEach(id -> reporter.setReceipt(id, notRunning(id)));
-                  }
-                  reporter.resume();
-                }));
+            board.update(() -> {
+              if (!barrier.isCompletedExceptionally()) {
+                ids.stream()
+                    .filter(this::isAbsent)
+                    .forEach(id -> reporter.setReceipt(id, notRunning(id)));
+              }
+              reporter.resume();
+            }));
   }
 
   /** Returns the receipt for a report, or null to accept it. A result's receipt is provisional. */

@@ -66,13 +66,12 @@ final class WorkerRegistry {
   /** Returns the number of abandoned handlers of each worker that has any. */
   Map<String, Integer> abandoned(long nowMs) {
     Map<String, Integer> counts = new TreeMap<>();
-    workers.forEach(
-        (name, contact) -> {
-          Abandoned report = contact.abandoned();
-          if (report.isActive(nowMs)) {
-            counts.put(name, report.handlers());
-          }
-        });
+    workers.forEach((name, contact) -> {
+      Abandoned report = contact.abandoned();
+      if (report.isActive(nowMs)) {
+        counts.put(name, report.handlers());
+      }
+    });
     return counts;
   }
 
@@ -104,9 +103,8 @@ final class WorkerRegistry {
   boolean hasOther(String task, Set<String> excluded, long nowMs) {
     expire(nowMs);
     return workers.entrySet().stream()
-        .anyMatch(
-            worker ->
-                !excluded.contains(worker.getKey()) && worker.getValue().tasks().contains(task));
+        .anyMatch(worker ->
+            !excluded.contains(worker.getKey()) && worker.getValue().tasks().contains(task));
   }
 
   private void forget(String worker) {
@@ -127,14 +125,13 @@ final class WorkerRegistry {
   List<TaskStatus.ConnectedWorker> list(Map<String, Integer> running, long nowMs) {
     expire(nowMs);
     List<TaskStatus.ConnectedWorker> all = new ArrayList<>();
-    workers.forEach(
-        (name, contact) ->
-            all.add(
-                new TaskStatus.ConnectedWorker(
-                    name,
-                    contact.tasks(),
-                    running.getOrDefault(name, 0),
-                    Duration.ofMillis(nowMs - contact.seenMs()))));
+    workers.forEach((name, contact) ->
+        all.add(
+            new TaskStatus.ConnectedWorker(
+                name,
+                contact.tasks(),
+                running.getOrDefault(name, 0),
+                Duration.ofMillis(nowMs - contact.seenMs()))));
     all.sort(Comparator.comparing(TaskStatus.ConnectedWorker::name));
     return all;
   }

@@ -83,16 +83,15 @@ public record ManagedCluster(
         }
       }
       Map<String, Answer.Members> views = new TreeMap<>();
-      replies.forEach(
-          (pod, reply) -> {
-            try {
-              if (ClientCodec.decodeReply(reply.join()).answer() instanceof Answer.Members view) {
-                views.put(pod, view);
-              }
-            } catch (CompletionException | IOException _) {
-              // Pods start in any order. The node reports peers that stay unreachable.
-            }
-          });
+      replies.forEach((pod, reply) -> {
+        try {
+          if (ClientCodec.decodeReply(reply.join()).answer() instanceof Answer.Members view) {
+            views.put(pod, view);
+          }
+        } catch (CompletionException | IOException _) {
+          // Pods start in any order. The node reports peers that stay unreachable.
+        }
+      });
       return views;
     } finally {
       channels.forEach(RequestChannel::close);
@@ -103,11 +102,10 @@ public record ManagedCluster(
       RequestChannel channel, byte[] request, Deadline deadline, int attempts) {
     return channel
         .request(request, Duration.ofMillis(deadline.leftMs()))
-        .exceptionallyCompose(
-            failure ->
-                attempts == 1 || deadline.isOver()
-                    ? CompletableFuture.failedFuture(failure)
-                    : send(channel, request, deadline, attempts - 1));
+        .exceptionallyCompose(failure ->
+            attempts == 1 || deadline.isOver()
+                ? CompletableFuture.failedFuture(failure)
+                : send(channel, request, deadline, attempts - 1));
   }
 
   private HostPort address(String pod) {

@@ -45,9 +45,8 @@ record MemberJob(ManagedCluster cluster, Consumer<String> progress) {
     List<String> surplus =
         roster.members().stream()
             .map(Roster.Node::name)
-            .filter(
-                name ->
-                    name.matches(Pattern.quote(cluster.name()) + "-\\d+") && !pods.contains(name))
+            .filter(name ->
+                name.matches(Pattern.quote(cluster.name()) + "-\\d+") && !pods.contains(name))
             .sorted()
             .toList();
     try (RaftoralClient client = cluster.connect()) {

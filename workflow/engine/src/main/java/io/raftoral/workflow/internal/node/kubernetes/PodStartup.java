@@ -74,11 +74,10 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
         views.isEmpty()
             ? mayBootstrap
             : views.stream()
-                .allMatch(
-                    view ->
-                        view.roster().revision() == 0
-                            && view.origin().isEmpty()
-                            && view.founders().equals(ids));
+                .allMatch(view ->
+                    view.roster().revision() == 0
+                        && view.origin().isEmpty()
+                        && view.founders().equals(ids));
     if (podsAreInitialMembers && ids.containsKey(node)) {
       return cluster.pods();
     }

@@ -85,10 +85,9 @@ class IndexRebuildTest {
     var _ = index.search(RunSearch.ALL, (_, _) -> null, false, () -> false);
 
     await()
-        .until(
-            () ->
-                index.state().equals(new IndexState(true, started.get(), 0, null))
-                    || started.get() >= MAX_RUNS);
+        .until(() ->
+            index.state().equals(new IndexState(true, started.get(), 0, null))
+                || started.get() >= MAX_RUNS);
     assertThat(started.get()).isBetween(STORED_RUNS * 3 / 2, 2 * STORED_RUNS);
   }
 

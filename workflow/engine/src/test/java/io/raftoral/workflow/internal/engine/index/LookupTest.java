@@ -202,17 +202,15 @@ class LookupTest {
       assertThat(each.newestCounts().stream().mapToLong(RunStatistics.Count::runs).sum())
           .isEqualTo(expected.size());
       assertThat(each.newestCounts())
-          .allSatisfy(
-              count ->
-                  assertThat(count.runs())
-                      .isEqualTo(
-                          rows.stream()
-                              .filter(
-                                  row ->
-                                      isNewest(row)
-                                          && row.type().equals(count.type())
-                                          && row.status() == count.status())
-                              .count()));
+          .allSatisfy(count ->
+              assertThat(count.runs())
+                  .isEqualTo(
+                      rows.stream()
+                          .filter(row ->
+                              isNewest(row)
+                                  && row.type().equals(count.type())
+                                  && row.status() == count.status())
+                          .count()));
     }
   }
 
@@ -284,9 +282,8 @@ class LookupTest {
         assertThat(group.failed())
             .isEqualTo(
                 rowsOfRelease.stream()
-                    .filter(
-                        row ->
-                            row.status() == RunStatus.FAILED || row.status() == RunStatus.TIMED_OUT)
+                    .filter(row ->
+                        row.status() == RunStatus.FAILED || row.status() == RunStatus.TIMED_OUT)
                     .count());
       }
       assertThat(

@@ -124,12 +124,11 @@ class WorkFactsTest {
     assertThat(allFacts())
         .filteredOn(
             facts -> facts.wasDue() && !facts.isEnclosed() && facts.moment() != Moment.COMPENSATING)
-        .allSatisfy(
-            facts ->
-                assertThat(facts.verdict())
-                    .isIn(
-                        Verdict.REPORT,
-                        facts.cover() == Cover.COMPLETED ? Verdict.SETTLED : Verdict.REPORT));
+        .allSatisfy(facts ->
+            assertThat(facts.verdict())
+                .isIn(
+                    Verdict.REPORT,
+                    facts.cover() == Cover.COMPLETED ? Verdict.SETTLED : Verdict.REPORT));
   }
 
   @ParameterizedTest

@@ -61,14 +61,13 @@ class CarriersTest {
           Thread.ofVirtual().start(() -> CarrierCompensator.INSTANCE.runCompensated(blocker)));
     }
     Thread.ofVirtual()
-        .start(
-            () -> {
-              // Each iteration must acquire a carrier again.
-              for (int turn = 0; turn < 1_000; turn++) {
-                LockSupport.parkNanos(1);
-              }
-              releaseBlockers.countDown();
-            });
+        .start(() -> {
+          // Each iteration must acquire a carrier again.
+          for (int turn = 0; turn < 1_000; turn++) {
+            LockSupport.parkNanos(1);
+          }
+          releaseBlockers.countDown();
+        });
     for (Thread thread : threads) {
       thread.join();
     }
@@ -102,13 +101,12 @@ class CarriersTest {
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < BLOCKERS; i++) {
         threads.add(
-            Thread.startVirtualThread(
-                () -> {
-                  spinning.countDown();
-                  while (releaseBlockers.getCount() > 0) {
-                    Thread.onSpinWait();
-                  }
-                }));
+            Thread.startVirtualThread(() -> {
+              spinning.countDown();
+              while (releaseBlockers.getCount() > 0) {
+                Thread.onSpinWait();
+              }
+            }));
       }
       spinning.await();
       assertThat(new Carriers().mounts())
@@ -124,12 +122,11 @@ class CarriersTest {
     CountDownLatch releaseBlockers = new CountDownLatch(1);
     List<Runnable> blockers = new ArrayList<>();
     for (int i = 0; i < BLOCKERS; i++) {
-      blockers.add(
-          () -> {
-            while (releaseBlockers.getCount() > 0) {
-              Thread.onSpinWait();
-            }
-          });
+      blockers.add(() -> {
+        while (releaseBlockers.getCount() > 0) {
+          Thread.onSpinWait();
+        }
+      });
     }
     assertOtherThreadsProgress(blockers, releaseBlockers);
   }

@@ -36,22 +36,19 @@ class ShortLockTest {
     try (ShortLock _ = lock.hold()) {
       first = Thread.ofVirtual().start(acquireLock);
       await()
-          .until(
-              () ->
-                  first.getState() != Thread.State.NEW
-                      && first.getState() != Thread.State.RUNNABLE);
+          .until(() ->
+              first.getState() != Thread.State.NEW && first.getState() != Thread.State.RUNNABLE);
       int carriers = Runtime.getRuntime().availableProcessors();
       CountDownLatch allSpinning = new CountDownLatch(carriers);
       for (int i = 0; i < carriers; i++) {
         spinningThreads.add(
             Thread.ofVirtual()
-                .start(
-                    () -> {
-                      allSpinning.countDown();
-                      while (!stopSpinning.get()) {
-                        Thread.onSpinWait();
-                      }
-                    }));
+                .start(() -> {
+                  allSpinning.countDown();
+                  while (!stopSpinning.get()) {
+                    Thread.onSpinWait();
+                  }
+                }));
       }
       allSpinning.await();
       second.start();
@@ -74,12 +71,11 @@ class ShortLockTest {
     AtomicBoolean interrupted = new AtomicBoolean();
     Thread waiter =
         Thread.ofVirtual()
-            .unstarted(
-                () -> {
-                  Thread.currentThread().interrupt();
-                  lock.hold().close();
-                  interrupted.set(Thread.interrupted());
-                });
+            .unstarted(() -> {
+              Thread.currentThread().interrupt();
+              lock.hold().close();
+              interrupted.set(Thread.interrupted());
+            });
     try (ShortLock _ = lock.hold()) {
       waiter.start();
       await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
@@ -138,16 +134,15 @@ class ShortLockTest {
       for (int i = 0; i < 8; i++) {
         Thread.Builder kind = i % 2 == 0 ? Thread.ofVirtual() : Thread.ofPlatform();
         threads.add(
-            kind.start(
-                () -> {
-                  for (int times = 0; times < 5_000; times++) {
-                    try (ShortLock _ = lock.hold()) {
-                      maxHolders.accumulateAndGet(holders.incrementAndGet(), Math::max);
-                      count[0]++;
-                      holders.decrementAndGet();
-                    }
-                  }
-                }));
+            kind.start(() -> {
+              for (int times = 0; times < 5_000; times++) {
+                try (ShortLock _ = lock.hold()) {
+                  maxHolders.accumulateAndGet(holders.incrementAndGet(), Math::max);
+                  count[0]++;
+                  holders.decrementAndGet();
+                }
+              }
+            }));
       }
       for (Thread thread : threads) {
         thread.join();

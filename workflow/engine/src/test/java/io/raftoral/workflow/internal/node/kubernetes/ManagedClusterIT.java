@@ -242,13 +242,12 @@ class ManagedClusterIT {
   private void awaitVoters() {
     await()
         .atMost(MAX_WAIT)
-        .untilAsserted(
-            () ->
-                assertThat(members())
-                    .extracting(NodeStatus::role)
-                    .hasSize(replicaCount)
-                    .contains("leader")
-                    .isSubsetOf("leader", "follower"));
+        .untilAsserted(() ->
+            assertThat(members())
+                .extracting(NodeStatus::role)
+                .hasSize(replicaCount)
+                .contains("leader")
+                .isSubsetOf("leader", "follower"));
   }
 
   private String backUp(int second) throws IOException {

@@ -92,16 +92,14 @@ final class BeanAnnotations {
     return Stream.concat(
             owner.fields().stream()
                 .filter(field -> !field.flags().has(AccessFlag.FINAL))
-                .flatMap(
-                    field ->
-                        annotations(field, INJECTIONS).stream()
-                            .map(each -> injection(owner, each, field.fieldName()))),
+                .flatMap(field ->
+                    annotations(field, INJECTIONS).stream()
+                        .map(each -> injection(owner, each, field.fieldName()))),
             owner.methods().stream()
                 .filter(method -> !method.methodName().equalsString("<init>"))
-                .flatMap(
-                    method ->
-                        annotations(method, INJECTIONS).stream()
-                            .map(each -> injection(owner, each, method.methodName()))))
+                .flatMap(method ->
+                    annotations(method, INJECTIONS).stream()
+                        .map(each -> injection(owner, each, method.methodName()))))
         .toList();
   }
 
@@ -110,12 +108,11 @@ final class BeanAnnotations {
         owner.methods().stream()
             .filter(method -> method.methodName().equalsString("<init>"))
             .flatMap(method -> method.code().orElseThrow().elementStream())
-            .anyMatch(
-                each ->
-                    each instanceof FieldInstruction field
-                            && field.opcode() == Opcode.PUTFIELD
-                            && field.name().equals(member)
-                        || each instanceof InvokeInstruction call && call.name().equals(member));
+            .anyMatch(each ->
+                each instanceof FieldInstruction field
+                        && field.opcode() == Opcode.PUTFIELD
+                        && field.name().equals(member)
+                    || each instanceof InvokeInstruction call && call.name().equals(member));
     return new Injection(annotation + " has no effect on " + member, isAssigned);
   }
 

@@ -349,18 +349,16 @@ final class CallScan {
   private void markUnordered(Outcome outcome, List<Integer> origins, Frame frame) {
     outcome
         .unorderedArguments()
-        .forEach(
-            (index, nondeterminism) -> {
-              if (index < origins.size()) {
-                markUnordered(origins.get(index), nondeterminism, frame);
-              }
-            });
+        .forEach((index, nondeterminism) -> {
+          if (index < origins.size()) {
+            markUnordered(origins.get(index), nondeterminism, frame);
+          }
+        });
     outcome
         .unorderedCaptures()
-        .forEach(
-            (site, all) ->
-                all.forEach(
-                    (index, nondeterminism) -> markUnordered(site, index, nondeterminism, frame)));
+        .forEach((site, all) ->
+            all.forEach(
+                (index, nondeterminism) -> markUnordered(site, index, nondeterminism, frame)));
   }
 
   /** Records that a lambda has filled a captured collection in a nondeterministic order. */

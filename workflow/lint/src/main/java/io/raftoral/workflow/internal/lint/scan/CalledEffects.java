@@ -60,18 +60,16 @@ final class CalledEffects {
   /** Whether a side effect takes or uses objects of an interface, which are then not steps. */
   boolean mayUse(String type) {
     return all()
-        .flatMap(
-            effect ->
-                Stream.concat(
-                    DecodedClasses.namesIn(DecodedClasses.signature(effect)),
-                    effect.method().code().stream()
-                        .flatMap(code -> code.elementStream())
-                        .flatMap(
-                            each ->
-                                each instanceof InvokeInstruction call
-                                    ? DecodedClasses.namesIn(
-                                        call.owner().asSymbol().descriptorString() + call.type())
-                                    : Stream.empty())))
+        .flatMap(effect ->
+            Stream.concat(
+                DecodedClasses.namesIn(DecodedClasses.signature(effect)),
+                effect.method().code().stream()
+                    .flatMap(code -> code.elementStream())
+                    .flatMap(each ->
+                        each instanceof InvokeInstruction call
+                            ? DecodedClasses.namesIn(
+                                call.owner().asSymbol().descriptorString() + call.type())
+                            : Stream.empty())))
         .anyMatch(each -> index.isSubtype(each, type));
   }
 }

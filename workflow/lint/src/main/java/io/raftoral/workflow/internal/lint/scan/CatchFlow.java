@@ -42,11 +42,10 @@ final class CatchFlow {
   /** Returns the catch clauses of the same {@code try} block, including this one, in order. */
   Stream<ExceptionCatch> clauses(ExceptionCatch caught) {
     return catches.stream()
-        .filter(
-            each ->
-                each.catchType().isPresent()
-                    && each.tryStart().equals(caught.tryStart())
-                    && each.tryEnd().equals(caught.tryEnd()));
+        .filter(each ->
+            each.catchType().isPresent()
+                && each.tryStart().equals(caught.tryStart())
+                && each.tryEnd().equals(caught.tryEnd()));
   }
 
   /** Returns the code that runs only after the handler was entered. */

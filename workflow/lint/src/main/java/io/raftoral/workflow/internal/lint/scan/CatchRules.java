@@ -93,20 +93,18 @@ final class CatchRules {
     CatchRules rules = new CatchRules(trace, steps);
     return rules.flow.catches.stream()
         .filter(caught -> type(caught).equals("java/lang/RuntimeException"))
-        .flatMap(
-            caught ->
-                rules
-                    .steps(at -> rules.flow.covers(caught, at))
-                    .filter(Step::throwsTimeout)
-                    .filter(step -> !rules.waitsAfterTimeout(step))
-                    .limit(1)
-                    .map(
-                        step ->
-                            new Violation(
-                                Rule.IO,
-                                rules.lineOf(caught),
-                                "catch (RuntimeException) misses the timeout of " + step.name(),
-                                "the step throws the checked TimeoutException without declaring it; catch Exception and test Workflow.isStepFailure(e), or declare and catch TimeoutException")))
+        .flatMap(caught ->
+            rules
+                .steps(at -> rules.flow.covers(caught, at))
+                .filter(Step::throwsTimeout)
+                .filter(step -> !rules.waitsAfterTimeout(step))
+                .limit(1)
+                .map(step ->
+                    new Violation(
+                        Rule.IO,
+                        rules.lineOf(caught),
+                        "catch (RuntimeException) misses the timeout of " + step.name(),
+                        "the step throws the checked TimeoutException without declaring it; catch Exception and test Workflow.isStepFailure(e), or declare and catch TimeoutException")))
         .toList();
   }
 
@@ -119,24 +117,20 @@ final class CatchRules {
     CatchRules rules = new CatchRules(trace, steps);
     return rules.flow.catches.stream()
         .filter(caught -> type(caught).equals(UNCHECKED_IO))
-        .filter(
-            caught ->
-                rules.flow.clauses(caught).noneMatch(each -> type(each).equals(EFFECT_FAILED)))
-        .flatMap(
-            caught ->
-                rules
-                    .steps(at -> rules.flow.covers(caught, at))
-                    .filter(step -> step.failure() != Failure.NONE)
-                    .limit(1)
-                    .map(
-                        step ->
-                            new Violation(
-                                Rule.IO,
-                                rules.lineOf(caught),
-                                "catch (UncheckedIOException) misses the failures of "
-                                    + step.name(),
-                                "that class is not rebuilt from the journal; catch SideEffectFailedException and test isA(UncheckedIOException.class)",
-                                !rules.onlyEffects(caught, UNCHECKED_IO).isEmpty())))
+        .filter(caught ->
+            rules.flow.clauses(caught).noneMatch(each -> type(each).equals(EFFECT_FAILED)))
+        .flatMap(caught ->
+            rules
+                .steps(at -> rules.flow.covers(caught, at))
+                .filter(step -> step.failure() != Failure.NONE)
+                .limit(1)
+                .map(step ->
+                    new Violation(
+                        Rule.IO,
+                        rules.lineOf(caught),
+                        "catch (UncheckedIOException) misses the failures of " + step.name(),
+                        "that class is not rebuilt from the journal; catch SideEffectFailedException and test isA(UncheckedIOException.class)",
+                        !rules.onlyEffects(caught, UNCHECKED_IO).isEmpty())))
         .toList();
   }
 
@@ -269,18 +263,17 @@ final class CatchRules {
         steps(at -> at == call)
             .filter(Step::isCancellable)
             .findFirst()
-            .ifPresent(
-                step ->
-                    found.add(
-                        new Violation(
-                            Rule.WAIT,
-                            flow.line(call),
-                            "unshielded cleanup calls " + step.name(),
-                            "cancelled code cannot start steps, so it is skipped after a cancellation;"
-                                + " wrap it in Workflow.shielded(() -> …)"
-                                + (isCleanup
-                                    ? ""
-                                    : ", or test Workflow.isStepFailure(e) if it is only for failures"))));
+            .ifPresent(step ->
+                found.add(
+                    new Violation(
+                        Rule.WAIT,
+                        flow.line(call),
+                        "unshielded cleanup calls " + step.name(),
+                        "cancelled code cannot start steps, so it is skipped after a cancellation;"
+                            + " wrap it in Workflow.shielded(() -> …)"
+                            + (isCleanup
+                                ? ""
+                                : ", or test Workflow.isStepFailure(e) if it is only for failures"))));
       }
     }
   }
@@ -313,14 +306,13 @@ final class CatchRules {
     steps.stream()
         .filter(each -> each.failure() == Failure.ORIGINAL)
         .findFirst()
-        .ifPresent(
-            step ->
-                found.add(
-                    new Violation(
-                        Rule.IO,
-                        lineOf(caught),
-                        "catch (SideEffectFailedException) misses the failures of " + step.name(),
-                        "an annotated side effect throws its original exception; catch that type, or catch Exception and test Workflow.isStepFailure(e)")));
+        .ifPresent(step ->
+            found.add(
+                new Violation(
+                    Rule.IO,
+                    lineOf(caught),
+                    "catch (SideEffectFailedException) misses the failures of " + step.name(),
+                    "an annotated side effect throws its original exception; catch that type, or catch Exception and test Workflow.isStepFailure(e)")));
   }
 
   /** Returns the class of an element that is the literal of an exception that cannot be rebuilt. */
@@ -339,11 +331,10 @@ final class CatchRules {
       return Exception.class.isAssignableFrom(type)
           && Stream.of(type.getConstructors())
               .map(each -> List.of(each.getParameterTypes()))
-              .noneMatch(
-                  each ->
-                      each.isEmpty()
-                          || each.equals(List.of(String.class))
-                          || each.equals(List.of(String.class, Throwable.class)));
+              .noneMatch(each ->
+                  each.isEmpty()
+                      || each.equals(List.of(String.class))
+                      || each.equals(List.of(String.class, Throwable.class)));
     } catch (ClassNotFoundException notInTheJdk) {
       return false;
     }

@@ -98,11 +98,10 @@ final class Catches {
         ? null
         : index.lineage(model).stream()
             .flatMap(each -> each.fields().stream())
-            .filter(
-                field ->
-                    DataClasses.isState(field.flags().flagsMask())
-                        && !field.flags().has(AccessFlag.SYNTHETIC)
-                        && !isValue(index, field.fieldType().stringValue(), 0))
+            .filter(field ->
+                DataClasses.isState(field.flags().flagsMask())
+                    && !field.flags().has(AccessFlag.SYNTHETIC)
+                    && !isValue(index, field.fieldType().stringValue(), 0))
             .findFirst()
             .orElse(null);
   }

@@ -57,10 +57,8 @@ final class DecodedClasses {
             .flatMap(all -> all.annotations().stream())
             .filter(each -> each.className().stringValue().endsWith("/JsonSubTypes;"))
             .flatMap(each -> Annotated.values(each, "value"))
-            .flatMap(
-                each ->
-                    Annotated.classes(
-                        ((AnnotationValue.OfAnnotation) each).annotation(), "value")));
+            .flatMap(each ->
+                Annotated.classes(((AnnotationValue.OfAnnotation) each).annotation(), "value")));
   }
 
   /** Returns the class names in a signature or descriptor. */

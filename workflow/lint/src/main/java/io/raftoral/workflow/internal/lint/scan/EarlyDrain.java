@@ -59,11 +59,10 @@ final class EarlyDrain {
         .filter(BranchInstruction.class::isInstance)
         .map(BranchInstruction.class::cast)
         .limit(1)
-        .anyMatch(
-            jump ->
-                jump.opcode() == SKIPS.get(test.name().stringValue())
-                    && flow.reachable(flow.indexOf(jump.target()), true, _ -> false).stream()
-                        .noneMatch(usesField));
+        .anyMatch(jump ->
+            jump.opcode() == SKIPS.get(test.name().stringValue())
+                && flow.reachable(flow.indexOf(jump.target()), true, _ -> false).stream()
+                    .noneMatch(usesField));
   }
 
   private static boolean startsEmpty(StateEvent read) {
@@ -73,13 +72,12 @@ final class EarlyDrain {
             .flatMap(each -> each.code().orElseThrow().elementStream())
             .toList();
     return IntStream.range(1, code.size())
-        .anyMatch(
-            at ->
-                uses(code.get(at), read)
-                    && code.get(at - 1) instanceof InvokeInstruction created
-                    && (created.owner().asInternalName() + created.type())
-                        .matches(
-                            "java/util/.*[(]I?[)]V|.*/Replicated(List|Map)[(]Ljava/lang/String;[)]V"));
+        .anyMatch(at ->
+            uses(code.get(at), read)
+                && code.get(at - 1) instanceof InvokeInstruction created
+                && (created.owner().asInternalName() + created.type())
+                    .matches(
+                        "java/util/.*[(]I?[)]V|.*/Replicated(List|Map)[(]Ljava/lang/String;[)]V"));
   }
 
   private static boolean uses(CodeElement element, StateEvent read) {

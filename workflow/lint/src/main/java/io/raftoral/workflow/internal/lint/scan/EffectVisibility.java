@@ -118,12 +118,11 @@ final class EffectVisibility {
         && !(WeavingGroup.isWoven(effect.owner()) && effect.method().code().isPresent())
         && !suppliesDefaultsToEffect(caller)
         && StreamSupport.stream(caller.owner().constantPool().spliterator(), false)
-            .noneMatch(
-                each ->
-                    each instanceof InvokeDynamicEntry site
-                        && site.name().equalsString(effect.method().methodName().stringValue())
-                        && site.asSymbol().bootstrapMethod() instanceof DirectMethodHandleDesc link
-                        && link.methodName().equals("service"));
+            .noneMatch(each ->
+                each instanceof InvokeDynamicEntry site
+                    && site.name().equalsString(effect.method().methodName().stringValue())
+                    && site.asSymbol().bootstrapMethod() instanceof DirectMethodHandleDesc link
+                    && link.methodName().equals("service"));
   }
 
   /** Whether registration makes a woven copy of a method's class. */
@@ -174,17 +173,14 @@ final class EffectVisibility {
 
   private boolean overridesEffect(ClassModel type, MethodModel method) {
     return Stream.concat(type.superclass().stream(), type.interfaces().stream())
-        .flatMap(
-            each ->
-                Stream.ofNullable(
-                    index.resolve(
-                        each.asInternalName(),
-                        method.methodName().stringValue(),
-                        method.methodType().stringValue())))
-        .anyMatch(
-            each ->
-                Annotated.has(each.method(), "SideEffect")
-                    || overridesEffect(each.owner(), method));
+        .flatMap(each ->
+            Stream.ofNullable(
+                index.resolve(
+                    each.asInternalName(),
+                    method.methodName().stringValue(),
+                    method.methodType().stringValue())))
+        .anyMatch(each ->
+            Annotated.has(each.method(), "SideEffect") || overridesEffect(each.owner(), method));
   }
 
   /** Whether the side effect's class is woven, without which the annotation has no effect. */

@@ -163,10 +163,9 @@ final class ExceptionSources {
     }
     return count > end
         || earlierCalls.subList(end - count, end).stream()
-            .anyMatch(
-                each ->
-                    !(each instanceof InvokeDynamicInstruction)
-                        || mayThrow(Objects.requireNonNull(ServiceCalls.callOf(each)), List.of()));
+            .anyMatch(each ->
+                !(each instanceof InvokeDynamicInstruction)
+                    || mayThrow(Objects.requireNonNull(ServiceCalls.callOf(each)), List.of()));
   }
 
   private boolean mayThrowAsStep(Declared effect) {
@@ -197,9 +196,8 @@ final class ExceptionSources {
             .code()
             .orElseThrow()
             .elementStream()
-            .flatMap(
-                each ->
-                    each instanceof Instruction it ? Stream.of(it.opcode().kind()) : Stream.empty())
+            .flatMap(each ->
+                each instanceof Instruction it ? Stream.of(it.opcode().kind()) : Stream.empty())
             .toList()
             .equals(List.of(Opcode.Kind.LOAD, Opcode.Kind.FIELD_ACCESS, Opcode.Kind.RETURN));
   }

@@ -136,14 +136,13 @@ final class Identities {
             .code()
             .get()
             .elementStream()
-            .anyMatch(
-                each ->
-                    each instanceof InvokeDynamicInstruction dynamic
-                        && dynamic
-                            .bootstrapMethod()
-                            .owner()
-                            .descriptorString()
-                            .contains("ObjectMethods"));
+            .anyMatch(each ->
+                each instanceof InvokeDynamicInstruction dynamic
+                    && dynamic
+                        .bootstrapMethod()
+                        .owner()
+                        .descriptorString()
+                        .contains("ObjectMethods"));
   }
 
   private static String signature(RecordComponentInfo component) {

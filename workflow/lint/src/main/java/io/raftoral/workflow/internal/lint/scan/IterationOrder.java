@@ -342,11 +342,8 @@ final class IterationOrder {
     Known.Collects inner =
         call.arguments().stream()
             .map(Value::known)
-            .flatMap(
-                each ->
-                    each instanceof Known.Collects collector
-                        ? Stream.of(collector)
-                        : Stream.empty())
+            .flatMap(each ->
+                each instanceof Known.Collects collector ? Stream.of(collector) : Stream.empty())
             .findFirst()
             .orElse(null);
     boolean hasMapFactory = call.descriptor().contains("Ljava/util/function/Supplier;");

@@ -90,11 +90,10 @@ public final class LostValues {
         .findAttribute(Attributes.signature())
         .map(known -> known.asClassSignature().superclassSignature().typeArgs())
         .filter(arguments -> arguments.size() == 1)
-        .map(
-            arguments ->
-                arguments.getFirst() instanceof Signature.TypeArg.Bounded bounded
-                    ? bounded.boundType()
-                    : null)
+        .map(arguments ->
+            arguments.getFirst() instanceof Signature.TypeArg.Bounded bounded
+                ? bounded.boundType()
+                : null)
         .orElse(null);
   }
 

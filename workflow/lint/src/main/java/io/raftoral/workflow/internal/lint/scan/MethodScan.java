@@ -515,11 +515,10 @@ final class MethodScan {
   /** Whether code calls anything of the application or of Raftoral. */
   private boolean callsApplicationOrApi(int from, int to) {
     return code.subList(from, to).stream()
-        .anyMatch(
-            each ->
-                each instanceof InvokeInstruction call
-                    && (visit.scan().isApplication(call.owner().asInternalName())
-                        || call.owner().asInternalName().startsWith("io/raftoral/workflow/")));
+        .anyMatch(each ->
+            each instanceof InvokeInstruction call
+                && (visit.scan().isApplication(call.owner().asInternalName())
+                    || call.owner().asInternalName().startsWith("io/raftoral/workflow/")));
   }
 
   /**
@@ -678,9 +677,8 @@ final class MethodScan {
   /** Returns the exceptions that are caught at the current instruction. */
   private List<String> caught() {
     return catches.stream()
-        .filter(
-            each ->
-                visitedLabels.contains(each.tryStart()) && !visitedLabels.contains(each.tryEnd()))
+        .filter(each ->
+            visitedLabels.contains(each.tryStart()) && !visitedLabels.contains(each.tryEnd()))
         .flatMap(each -> each.catchType().stream())
         .map(ClassEntry::asInternalName)
         .toList();

@@ -39,10 +39,9 @@ final class MisusedEffects {
       List<CodeElement> code = method.code().map(each -> each.elementList()).orElse(List.of());
       boolean hasEffects =
           code.stream()
-              .anyMatch(
-                  each ->
-                      each instanceof InvokeInstruction call
-                          && call.type().stringValue().endsWith(")L" + EFFECT + ";"));
+              .anyMatch(each ->
+                  each instanceof InvokeInstruction call
+                      && call.type().stringValue().endsWith(")L" + EFFECT + ";"));
       if (hasEffects && !Suppressions.allows(index, new Declared(model, method), Rule.IO)) {
         effects.checkNeverCalled(method, code);
         effects.checkCatchBlocks(method, code);

@@ -116,10 +116,8 @@ final class Services {
         || CallRules.isStateful(type)
         || model != null
             && model.fields().stream()
-                .anyMatch(
-                    each ->
-                        !each.flags().has(AccessFlag.STATIC)
-                            && !each.flags().has(AccessFlag.FINAL));
+                .anyMatch(each ->
+                    !each.flags().has(AccessFlag.STATIC) && !each.flags().has(AccessFlag.FINAL));
   }
 
   /** Whether this is a concrete class, whose code can be analyzed. */

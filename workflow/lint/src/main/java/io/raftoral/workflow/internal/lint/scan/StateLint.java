@@ -66,22 +66,20 @@ public final class StateLint {
             .map(each -> ClassIndex.name(each.in().owner()) + ":" + each.line())
             .collect(Collectors.toSet());
     return findings.stream()
-        .filter(
-            each ->
-                !each.what().endsWith("parallel branches share")
-                    || unsafe.contains(each.owner() + ":" + each.line()))
-        .map(
-            each ->
-                each.what().endsWith("parallel branches share")
-                    ? new Finding(
-                        each.rule(),
-                        each.owner(),
-                        each.method(),
-                        each.file(),
-                        each.line(),
-                        each.what() + Advice.WITH_A_BODY,
-                        each.path())
-                    : each)
+        .filter(each ->
+            !each.what().endsWith("parallel branches share")
+                || unsafe.contains(each.owner() + ":" + each.line()))
+        .map(each ->
+            each.what().endsWith("parallel branches share")
+                ? new Finding(
+                    each.rule(),
+                    each.owner(),
+                    each.method(),
+                    each.file(),
+                    each.line(),
+                    each.what() + Advice.WITH_A_BODY,
+                    each.path())
+                : each)
         .toList();
   }
 
@@ -123,12 +121,11 @@ public final class StateLint {
         _ -> "an update throws after an assignment",
         "the caller gets a failure, but the assignment remains; check before assigning, or in a validator");
     Set<Target> changedByBodies =
-        rules.targets(
-            each ->
-                each.context().role() == Role.BODY
-                    && each.target().storage() == Storage.PLAIN_FIELD
-                    && (each.assigns()
-                        || each.changes() && trace.mutableFields.contains(each.target())));
+        rules.targets(each ->
+            each.context().role() == Role.BODY
+                && each.target().storage() == Storage.PLAIN_FIELD
+                && (each.assigns()
+                    || each.changes() && trace.mutableFields.contains(each.target())));
     report(
         Rule.SHARED_STATE,
         trace.events.stream()
@@ -139,28 +136,27 @@ public final class StateLint {
   }
 
   private void checkEffectWrites() {
-    exactTrace.effectWrites.forEach(
-        (write, effect) -> {
-          if (!Suppressions.allows(trace.index, write.in(), Rule.REPLICATED)
-              && !Suppressions.allows(trace.index, effect, Rule.REPLICATED)) {
-            String changed =
-                write.target().storage() == Storage.LOCAL
-                    ? "an object of its caller"
-                    : "field " + write.target().name();
-            add(
-                Rule.REPLICATED,
-                true,
-                write.in(),
-                write.line(),
-                "side effect "
-                    + SourceNames.method(effect.method())
-                    + "() changes "
-                    + changed
-                    + (write.what().isEmpty() ? "" : " by " + write.what()),
-                "only its result is recorded, so the change is lost in a failover or replay; return the value and assign it in workflow code,"
-                    + " or change a copy. Declare a field transient if it is only a cache");
-          }
-        });
+    exactTrace.effectWrites.forEach((write, effect) -> {
+      if (!Suppressions.allows(trace.index, write.in(), Rule.REPLICATED)
+          && !Suppressions.allows(trace.index, effect, Rule.REPLICATED)) {
+        String changed =
+            write.target().storage() == Storage.LOCAL
+                ? "an object of its caller"
+                : "field " + write.target().name();
+        add(
+            Rule.REPLICATED,
+            true,
+            write.in(),
+            write.line(),
+            "side effect "
+                + SourceNames.method(effect.method())
+                + "() changes "
+                + changed
+                + (write.what().isEmpty() ? "" : " by " + write.what()),
+            "only its result is recorded, so the change is lost in a failover or replay; return the value and assign it in workflow code,"
+                + " or change a copy. Declare a field transient if it is only a cache");
+      }
+    });
   }
 
   /** Finds a handler that ends the run's last wait, and assumes that it runs only once. */
@@ -180,12 +176,11 @@ public final class StateLint {
     report(
         Rule.WAIT,
         false,
-        rules.select(
-            each ->
-                each.context().isHandler()
-                    && each.assigns()
-                    && awaited.contains(each.target())
-                    && actsUnconditionally(each)),
+        rules.select(each ->
+            each.context().isHandler()
+                && each.assigns()
+                && awaited.contains(each.target())
+                && actsUnconditionally(each)),
         each ->
             "a handler ends the last wait by assigning "
                 + each.target().name()
@@ -205,11 +200,10 @@ public final class StateLint {
         read ->
             read.target().equals(write.target())
                 || handler.stream()
-                    .anyMatch(
-                        each ->
-                            each.changes()
-                                && each.target().equals(read.target())
-                                && each.line() != read.line());
+                    .anyMatch(each ->
+                        each.changes()
+                            && each.target().equals(read.target())
+                            && each.line() != read.line());
     return (write.context().role() == Role.UPDATE
             || handler.stream().anyMatch(each -> each.kind() == Kind.EFFECT))
         && handler.stream()
@@ -276,11 +270,10 @@ public final class StateLint {
         rules
             .select(each -> each.context().role() == Role.MAIN)
             .takeWhile(each -> !each.yields())
-            .filter(
-                each ->
-                    filled.remove(each.target())
-                        && each.kind() == Kind.READ
-                        && EarlyDrain.isAt(exactTrace, each)),
+            .filter(each ->
+                filled.remove(each.target())
+                    && each.kind() == Kind.READ
+                    && EarlyDrain.isAt(exactTrace, each)),
         each -> each.target().name() + " is drained before any handler has run",
         "it is still empty, even if a message was sent with the start; first call Workflow.await(Workflow::handlersFinished)");
   }
@@ -297,9 +290,8 @@ public final class StateLint {
   private void reportViolations(Declared in, List<CatchRules.Violation> violations) {
     violations.stream()
         .filter(each -> !Suppressions.allows(trace.index, in, each.rule()))
-        .forEach(
-            each ->
-                add(each.rule(), each.isCertain(), in, each.line(), each.what(), each.advice()));
+        .forEach(each ->
+            add(each.rule(), each.isCertain(), in, each.line(), each.what(), each.advice()));
   }
 
   private void checkConditions() {
@@ -332,26 +324,24 @@ public final class StateLint {
 
   private void checkLostUpdates() {
     Set<Target> concurrentlyChanged =
-        rules.targets(
-            each ->
-                each.changes()
-                    && (each.target().storage() != Storage.LOCAL
-                        || trace.objectsOfMainCode.contains(each.target()))
-                    && (each.context().isHandler() || rules.isInBranch(each)));
+        rules.targets(each ->
+            each.changes()
+                && (each.target().storage() != Storage.LOCAL
+                    || trace.objectsOfMainCode.contains(each.target()))
+                && (each.context().isHandler() || rules.isInBranch(each)));
     concurrentlyChanged.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
     concurrentlyChanged.remove(Target.UNNAMED);
     Set<Target> changedByHandlers =
         rules.targets(each -> each.changes() && each.context().isHandler());
     report(
         Rule.THREAD,
-        rules.select(
-            each ->
-                each.kind() == Kind.ASSIGN_STALE
-                    && isInExactTrace(each)
-                    && !isOnlyWriter(each)
-                    && concurrentlyChanged.contains(each.target())
-                    && (each.context().role() != Role.MAIN
-                        || changedByHandlers.contains(each.target()))),
+        rules.select(each ->
+            each.kind() == Kind.ASSIGN_STALE
+                && isInExactTrace(each)
+                && !isOnlyWriter(each)
+                && concurrentlyChanged.contains(each.target())
+                && (each.context().role() != Role.MAIN
+                    || changedByHandlers.contains(each.target()))),
         each ->
             (each.target().storage() == Storage.LOCAL ? "a shared value" : each.target().name())
                 + " is read before "
@@ -364,11 +354,10 @@ public final class StateLint {
   /** Only the exact trace knows when an old value is combined with the current one. */
   private boolean isInExactTrace(StateEvent event) {
     return exactTrace.events.stream()
-        .anyMatch(
-            each ->
-                each.kind() == event.kind()
-                    && each.line() == event.line()
-                    && each.in().key().equals(event.in().key()));
+        .anyMatch(each ->
+            each.kind() == event.kind()
+                && each.line() == event.line()
+                && each.in().key().equals(event.in().key()));
   }
 
   /**
@@ -384,11 +373,10 @@ public final class StateLint {
 
   private void checkCollectionsOfSideEffects() {
     Set<Target> mutated =
-        rules.targets(
-            each ->
-                each.kind() == Kind.MUTATE
-                    && each.context().isHandler()
-                    && each.target().storage() == Storage.PLAIN_FIELD);
+        rules.targets(each ->
+            each.kind() == Kind.MUTATE
+                && each.context().isHandler()
+                && each.target().storage() == Storage.PLAIN_FIELD);
     // No other code of the run executes during a handler's own side effects.
     Set<String> handlers =
         rules
@@ -398,11 +386,10 @@ public final class StateLint {
     report(
         Rule.SHARED_STATE,
         trace.events.stream()
-            .filter(
-                each ->
-                    each.kind() == Kind.SHARE_COLLECTION
-                        && mutated.contains(each.target())
-                        && !handlers.contains(each.context().entry())),
+            .filter(each ->
+                each.kind() == Kind.SHARE_COLLECTION
+                    && mutated.contains(each.target())
+                    && !handlers.contains(each.context().entry())),
         each ->
             "a side effect uses collection " + each.target().name() + ", which a handler changes,",
         "handlers run during the side effect and between its attempts, so a retry can send different contents"

@@ -24,19 +24,17 @@ final class UnlimitedEffects {
   static List<CatchRules.Violation> in(Declared method) {
     CatchFlow flow = new CatchFlow(method.method().code().orElseThrow());
     return IntStream.range(0, flow.code.size())
-        .filter(
-            at ->
-                flow.code.get(at) instanceof InvokeInstruction call
-                    && call.owner().name().equalsString("io/raftoral/workflow/WorkflowContext")
-                    && call.name().equalsString("sideEffect")
-                    && isCalledWithoutLimit(flow.code.subList(at + 1, flow.code.size())))
-        .mapToObj(
-            at ->
-                new CatchRules.Violation(
-                    Rule.WAIT,
-                    flow.line(at),
-                    "a side effect has no time limit",
-                    "add .withTimeout(Duration.ofSeconds(10)) or withHeartbeatTimeout"))
+        .filter(at ->
+            flow.code.get(at) instanceof InvokeInstruction call
+                && call.owner().name().equalsString("io/raftoral/workflow/WorkflowContext")
+                && call.name().equalsString("sideEffect")
+                && isCalledWithoutLimit(flow.code.subList(at + 1, flow.code.size())))
+        .mapToObj(at ->
+            new CatchRules.Violation(
+                Rule.WAIT,
+                flow.line(at),
+                "a side effect has no time limit",
+                "add .withTimeout(Duration.ofSeconds(10)) or withHeartbeatTimeout"))
         .toList();
   }
 

@@ -112,11 +112,10 @@ final class ValueTypes {
     return model.flags().has(AccessFlag.INTERFACE)
         || index.lineage(model).stream()
             .flatMap(each -> each.methods().stream())
-            .anyMatch(
-                each ->
-                    each.methodName().equalsString("toString")
-                        && each.methodType().equalsString("()Ljava/lang/String;")
-                        && !(isRecord(model) && each.flags().has(AccessFlag.FINAL)));
+            .anyMatch(each ->
+                each.methodName().equalsString("toString")
+                    && each.methodType().equalsString("()Ljava/lang/String;")
+                    && !(isRecord(model) && each.flags().has(AccessFlag.FINAL)));
   }
 
   private static boolean isRecord(ClassModel model) {
@@ -195,11 +194,10 @@ final class ValueTypes {
     String getter = "get" + Character.toUpperCase(field.charAt(0)) + field.substring(1);
     return index.lineage(model).stream()
         .flatMap(each -> each.methods().stream())
-        .anyMatch(
-            each ->
-                each.methodName().equalsString(getter)
-                    && each.flags().has(AccessFlag.PUBLIC)
-                    && !isTrusted(each));
+        .anyMatch(each ->
+            each.methodName().equalsString(getter)
+                && each.flags().has(AccessFlag.PUBLIC)
+                && !isTrusted(each));
   }
 
   private static String within(String owner, String member, String problem) {
@@ -218,14 +216,12 @@ final class ValueTypes {
     boolean annotated =
         element
             .findAttribute(Attributes.runtimeVisibleAnnotations())
-            .map(
-                all ->
-                    all.annotations().stream()
-                        .map(each -> each.className().stringValue())
-                        .anyMatch(
-                            each ->
-                                each.startsWith("Lcom/fasterxml/jackson/")
-                                    || each.startsWith("Ltools/jackson/")))
+            .map(all ->
+                all.annotations().stream()
+                    .map(each -> each.className().stringValue())
+                    .anyMatch(each ->
+                        each.startsWith("Lcom/fasterxml/jackson/")
+                            || each.startsWith("Ltools/jackson/")))
             .orElse(false);
     return annotated
         || element instanceof ClassModel model

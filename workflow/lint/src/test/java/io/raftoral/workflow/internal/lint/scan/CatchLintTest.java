@@ -38,7 +38,8 @@ class CatchLintTest {
               again();
             } catch (Declined e) {
             } catch (Refused e) {}
-          }""");
+          }\
+          """);
 
   @TempDir private Path directory;
 
@@ -56,15 +57,14 @@ class CatchLintTest {
   void anExceptionWithAnUnserializableFieldIsAnErrorAtTheEffectCall() {
     assertThat(diagnostics())
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.getKind()).isEqualTo(Diagnostic.Kind.ERROR);
-              assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 14);
-              assertThat(each.getMessage(Locale.ROOT))
-                  .contains(
-                      "cannot store field answer of Shop.Refused, a HttpResponse",
-                      "isA(Shop.Refused.class)");
-            });
+        .satisfies(each -> {
+          assertThat(each.getKind()).isEqualTo(Diagnostic.Kind.ERROR);
+          assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 14);
+          assertThat(each.getMessage(Locale.ROOT))
+              .contains(
+                  "cannot store field answer of Shop.Refused, a HttpResponse",
+                  "isA(Shop.Refused.class)");
+        });
     assertThat(directory.resolve("Shop.class")).doesNotExist();
   }
 
@@ -83,9 +83,8 @@ class CatchLintTest {
         List.of("-processor", "io.raftoral.workflow.internal.lint.javac.WorkflowProcessor");
 
     assertThat(Programs.compile(directory, List.of(loan), options))
-        .anySatisfy(
-            each ->
-                assertThat(each.getMessage(Locale.ROOT))
-                    .contains("catch (Loan.Refused)", "in Loan.run", "a HttpResponse; catch"));
+        .anySatisfy(each ->
+            assertThat(each.getMessage(Locale.ROOT))
+                .contains("catch (Loan.Refused)", "in Loan.run", "a HttpResponse; catch"));
   }
 }

@@ -71,13 +71,12 @@ class CompilationLintTest {
       assertThat(diagnostics)
           .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
           .singleElement()
-          .satisfies(
-              each -> {
-                assertThat(each.getMessage(Locale.ROOT))
-                    .startsWith("[clock] Instant.now() in Late.run")
-                    .contains("Workflow.now()");
-                assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 4);
-              });
+          .satisfies(each -> {
+            assertThat(each.getMessage(Locale.ROOT))
+                .startsWith("[clock] Instant.now() in Late.run")
+                .contains("Workflow.now()");
+            assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 4);
+          });
       assertThat(directory.resolve("Late.class"))
           .as("an error leaves no class file behind")
           .doesNotExist();
@@ -101,13 +100,12 @@ class CompilationLintTest {
     assertThat(Programs.compile(directory, List.of(plain), PROCESSOR))
         .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.getMessage(Locale.ROOT))
-                  .startsWith("[clock] System.nanoTime() in Plain.Stamps.now (Plain.java:")
-                  .contains("called by Plain: ", "use context.now()");
-              assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 5);
-            });
+        .satisfies(each -> {
+          assertThat(each.getMessage(Locale.ROOT))
+              .startsWith("[clock] System.nanoTime() in Plain.Stamps.now (Plain.java:")
+              .contains("called by Plain: ", "use context.now()");
+          assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 5);
+        });
     assertThat(directory.resolve("Plain.class")).doesNotExist();
   }
 
@@ -131,12 +129,11 @@ class CompilationLintTest {
     int first = Programs.HEAD_LINES + 1;
     assertThat(diagnostics)
         .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
-        .extracting(
-            each ->
-                each.getLineNumber()
-                    - first
-                    + " "
-                    + each.getMessage(Locale.ROOT).replaceAll("[:,].*", ""))
+        .extracting(each ->
+            each.getLineNumber()
+                - first
+                + " "
+                + each.getMessage(Locale.ROOT).replaceAll("[:,].*", ""))
         .containsExactlyInAnyOrder(
             "0 @Replicated Bad.one is final",
             "1 @Replicated Bad.two is a List",

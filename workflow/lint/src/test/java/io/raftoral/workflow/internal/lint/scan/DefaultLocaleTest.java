@@ -85,16 +85,14 @@ class DefaultLocaleTest {
       for (MethodModel method : model.methods()) {
         method
             .code()
-            .ifPresent(
-                code ->
-                    code.forEach(
-                        element -> {
-                          if (element instanceof InvokeInstruction call) {
-                            callers
-                                .computeIfAbsent(target(call), key -> new TreeSet<>())
-                                .add(key(model, method));
-                          }
-                        }));
+            .ifPresent(code ->
+                code.forEach(element -> {
+                  if (element instanceof InvokeInstruction call) {
+                    callers
+                        .computeIfAbsent(target(call), key -> new TreeSet<>())
+                        .add(key(model, method));
+                  }
+                }));
       }
     }
   }
@@ -137,16 +135,13 @@ class DefaultLocaleTest {
             .toList();
     List<String> unknown =
         all.stream()
-            .filter(
-                each -> {
-                  int start = each.indexOf('(');
-                  int dot = each.lastIndexOf('.', start);
-                  return KnownCalls.SHIPPED.broken(
-                          each.substring(0, dot),
-                          each.substring(dot + 1, start),
-                          each.substring(start))
-                      == null;
-                })
+            .filter(each -> {
+              int start = each.indexOf('(');
+              int dot = each.lastIndexOf('.', start);
+              return KnownCalls.SHIPPED.broken(
+                      each.substring(0, dot), each.substring(dot + 1, start), each.substring(start))
+                  == null;
+            })
             .toList();
 
     assertThat(all).hasSizeGreaterThan(100);

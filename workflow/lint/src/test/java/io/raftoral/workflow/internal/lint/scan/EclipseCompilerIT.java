@@ -52,10 +52,9 @@ class EclipseCompilerIT {
     List<Program> programs =
         (file.equals("state.txt") ? Programs.read(file) : Programs.readWithMembers(file))
             .stream()
-                .filter(
-                    each ->
-                        each.body().startsWith("//\n")
-                            && each.source().contains("@DistributedWorkflow"))
+                .filter(each ->
+                    each.body().startsWith("//\n")
+                        && each.source().contains("@DistributedWorkflow"))
                 .toList();
     IdiomsTest.compileWithEcj(directory, programs);
 

@@ -63,9 +63,8 @@ class LintFalsePositivesTest {
     try (Stream<Path> files = Files.walk(root)) {
       return files
           .map(file -> root.relativize(file).toString().replace('\\', '/'))
-          .filter(
-              file ->
-                  file.endsWith(".class") && !file.contains("/driver/") && !file.contains("-info"))
+          .filter(file ->
+              file.endsWith(".class") && !file.contains("/driver/") && !file.contains("-info"))
           .map(file -> file.substring(0, file.length() - ".class".length()))
           .sorted()
           .toList();
@@ -77,14 +76,12 @@ class LintFalsePositivesTest {
     for (MethodModel method : Objects.requireNonNull(index.find(name)).methods()) {
       method
           .code()
-          .ifPresent(
-              code ->
-                  code.forEach(
-                      element -> {
-                        if (element instanceof LineNumber number) {
-                          lines.add(number.line());
-                        }
-                      }));
+          .ifPresent(code ->
+              code.forEach(element -> {
+                if (element instanceof LineNumber number) {
+                  lines.add(number.line());
+                }
+              }));
     }
     return lines.size();
   }

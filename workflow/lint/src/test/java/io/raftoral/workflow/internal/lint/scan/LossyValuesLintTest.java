@@ -93,14 +93,12 @@ class LossyValuesLintTest {
                 });
                 """))
         .hasSize(6)
-        .anyMatch(
-            each ->
-                each.startsWith("[value] of(…) in Shop.<clinit>")
-                    && each.contains("Animal is an interface"))
+        .anyMatch(each ->
+            each.startsWith("[value] of(…) in Shop.<clinit>")
+                && each.contains("Animal is an interface"))
         .anyMatch(each -> each.startsWith("[value] replicated(…)") && each.contains("Stock.free"))
-        .anyMatch(
-            each ->
-                each.startsWith("[value] TypeRef(…)") && each.contains("Point cannot be a map key"))
+        .anyMatch(each ->
+            each.startsWith("[value] TypeRef(…)") && each.contains("Point cannot be a map key"))
         .anyMatch(each -> each.startsWith("[value] receive(…)"))
         .anyMatch(each -> each.startsWith("[value] onUpdate(…)") && each.contains("BitSet"))
         .anyMatch(each -> each.startsWith("[value] compute(…)"));
@@ -187,12 +185,11 @@ class LossyValuesLintTest {
     assertThat(diagnostics)
         .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.getMessage(Locale.ROOT)).contains("Animal is an interface");
-              assertThat(each.getLineNumber())
-                  .isEqualTo(Programs.HEAD_LINES + body.lines().count() - 1);
-            });
+        .satisfies(each -> {
+          assertThat(each.getMessage(Locale.ROOT)).contains("Animal is an interface");
+          assertThat(each.getLineNumber())
+              .isEqualTo(Programs.HEAD_LINES + body.lines().count() - 1);
+        });
     assertThat(directory.resolve("Shop.class")).doesNotExist();
   }
 }

@@ -65,10 +65,9 @@ class MessagesTest {
                 "@AllowNondeterminism(reason = \"measured\", rules = \"clocks\") public long run() { return System.nanoTime(); }"))
         .hasSize(2)
         .anyMatch(each -> each.contains("[clock]"))
-        .anyMatch(
-            each ->
-                each.contains("[suppression] @AllowNondeterminism of \"clocks\"")
-                    && each.contains("write one of clock,"));
+        .anyMatch(each ->
+            each.contains("[suppression] @AllowNondeterminism of \"clocks\"")
+                && each.contains("write one of clock,"));
   }
 
   @Test

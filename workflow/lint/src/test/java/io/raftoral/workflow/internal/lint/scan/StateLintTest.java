@@ -43,12 +43,11 @@ class StateLintTest {
       String listed = program.body().lines().findFirst().orElseThrow().substring(2).strip();
       List<String> expected = listed.isEmpty() ? List.of() : List.of(listed.split("; ", -1));
       softly.assertThat(found).as(program.name()).hasSameSizeAs(expected);
-      expected.forEach(
-          phrase ->
-              softly
-                  .assertThat(found)
-                  .as(program.name() + ": " + phrase)
-                  .anyMatch(each -> each.contains(phrase)));
+      expected.forEach(phrase ->
+          softly
+              .assertThat(found)
+              .as(program.name() + ": " + phrase)
+              .anyMatch(each -> each.contains(phrase)));
     }
     softly.assertAll();
   }

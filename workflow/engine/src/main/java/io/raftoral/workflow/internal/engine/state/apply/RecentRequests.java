@@ -51,9 +51,8 @@ record RecentRequests(StateWriter writer) {
           writer.keys.requests(run.slot(), run.run()),
           (key, value) -> action.accept(KeyLayout.name(key), RecordCodec.request(value)));
     } else {
-      indexed.forEach(
-          id ->
-              action.accept(id, Objects.requireNonNull(writer.request(run.slot(), run.run(), id))));
+      indexed.forEach(id ->
+          action.accept(id, Objects.requireNonNull(writer.request(run.slot(), run.run(), id))));
     }
   }
 }

@@ -58,15 +58,14 @@ public final class SchemaState {
         writer.delete(writer.keys.schemaHistory(type));
       }
     }
-    announced.forEach(
-        (type, versions) -> {
-          SchemaHistory before = histories.getOrDefault(type, SchemaHistory.EMPTY);
-          SchemaHistory after = before.update(versions, now);
-          if (!after.equals(before)) {
-            histories.put(type, after);
-            writer.put(writer.keys.schemaHistory(type), RolloutCodec.encodeSchemas(type, after));
-          }
-        });
+    announced.forEach((type, versions) -> {
+      SchemaHistory before = histories.getOrDefault(type, SchemaHistory.EMPTY);
+      SchemaHistory after = before.update(versions, now);
+      if (!after.equals(before)) {
+        histories.put(type, after);
+        writer.put(writer.keys.schemaHistory(type), RolloutCodec.encodeSchemas(type, after));
+      }
+    });
   }
 
   Schemas snapshot(List<DeploymentState.Member> members) {
@@ -81,12 +80,11 @@ public final class SchemaState {
     for (DeploymentState.Member member : members) {
       byNode
           .getOrDefault(member.node(), Map.of())
-          .forEach(
-              (type, schema) ->
-                  announced
-                      .computeIfAbsent(type.type(), _ -> new TreeMap<>())
-                      .computeIfAbsent(type.version(), _ -> new TreeSet<>())
-                      .add(schema));
+          .forEach((type, schema) ->
+              announced
+                  .computeIfAbsent(type.type(), _ -> new TreeMap<>())
+                  .computeIfAbsent(type.version(), _ -> new TreeSet<>())
+                  .add(schema));
     }
     return announced;
   }

@@ -127,10 +127,9 @@ final class CommandDecoder {
         timeMs,
         a.getFrom(),
         a.getPartsList().stream()
-            .map(
-                part ->
-                    new Command.AssignSlots.Assignment(
-                        BitSet.valueOf(part.getSlots().toByteArray()), Holder.decode(part.getTo())))
+            .map(part ->
+                new Command.AssignSlots.Assignment(
+                    BitSet.valueOf(part.getSlots().toByteArray()), Holder.decode(part.getTo())))
             .toList(),
         a.getTypesList().stream().map(RecordCodec::type).toList(),
         a.hasMarked() ? BitSet.valueOf(a.getMarked().toByteArray()) : null);
@@ -309,12 +308,11 @@ final class CommandDecoder {
         r.getSource(),
         r.getTypeVersion(),
         r.getPartsList().stream()
-            .map(
-                part ->
-                    new Command.Restart.BranchPrefix(
-                        RecordCodec.branch(part.getBranch()),
-                        part.getOutcomesList(),
-                        part.getTimesMsList()))
+            .map(part ->
+                new Command.Restart.BranchPrefix(
+                    RecordCodec.branch(part.getBranch()),
+                    part.getOutcomesList(),
+                    part.getTimesMsList()))
             .toList(),
         signals,
         r.getSentSignals(),

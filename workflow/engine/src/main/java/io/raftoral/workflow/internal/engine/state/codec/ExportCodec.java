@@ -14,15 +14,13 @@ public final class ExportCodec {
 
   public static byte[] encodeProgress(SortedMap<String, ExportProgress> exporters) {
     WorkflowProto.Exporters.Builder out = WorkflowProto.Exporters.newBuilder();
-    exporters.forEach(
-        (name, progress) ->
-            out.addExporters(
-                WorkflowProto.Exporters.Exporter.newBuilder()
-                    .setName(name)
-                    .setAttached(progress.attached())
-                    .setWatermark(position(progress.watermark()))
-                    .addAllSkipped(
-                        progress.skipped().stream().map(ExportCodec::position).toList())));
+    exporters.forEach((name, progress) ->
+        out.addExporters(
+            WorkflowProto.Exporters.Exporter.newBuilder()
+                .setName(name)
+                .setAttached(progress.attached())
+                .setWatermark(position(progress.watermark()))
+                .addAllSkipped(progress.skipped().stream().map(ExportCodec::position).toList())));
     return out.build().toByteArray();
   }
 

@@ -371,12 +371,11 @@ public final class OutcomeCodec {
             .setStartInput(UnsafeByteOperations.unsafeWrap(values.startInput()));
     values
         .signals()
-        .forEach(
-            (sequence, value) ->
-                out.addSignals(
-                    WorkflowProto.Ended.SignalValue.newBuilder()
-                        .setSequence(sequence)
-                        .setValue(UnsafeByteOperations.unsafeWrap(value))));
+        .forEach((sequence, value) ->
+            out.addSignals(
+                WorkflowProto.Ended.SignalValue.newBuilder()
+                    .setSequence(sequence)
+                    .setValue(UnsafeByteOperations.unsafeWrap(value))));
     return out;
   }
 

@@ -250,12 +250,11 @@ public final class RecordCodec {
   /** Encodes effect counters in the map's iteration order. */
   public static List<WorkflowProto.Count> counts(Map<String, Long> counts) {
     return counts.entrySet().stream()
-        .map(
-            each ->
-                WorkflowProto.Count.newBuilder()
-                    .setName(each.getKey())
-                    .setAmount(each.getValue())
-                    .build())
+        .map(each ->
+            WorkflowProto.Count.newBuilder()
+                .setName(each.getKey())
+                .setAmount(each.getValue())
+                .build())
         .toList();
   }
 

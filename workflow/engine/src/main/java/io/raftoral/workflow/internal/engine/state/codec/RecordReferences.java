@@ -36,11 +36,10 @@ public final class RecordReferences {
       case WorkflowProto.JournalRecord journal ->
           journal
               .getOutcomeList()
-              .forEach(
-                  outcome ->
-                      visit(
-                          RecordCodec.parse(WorkflowProto.Outcome.parser(), outcome.toByteArray()),
-                          action));
+              .forEach(outcome ->
+                  visit(
+                      RecordCodec.parse(WorkflowProto.Outcome.parser(), outcome.toByteArray()),
+                      action));
       case Message message -> visit(message.getAllFields().values(), action);
       case Collection<?> fields -> fields.forEach(each -> visit(each, action));
       case ByteString bytes ->

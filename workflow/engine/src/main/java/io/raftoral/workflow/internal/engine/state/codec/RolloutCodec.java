@@ -92,10 +92,9 @@ public final class RolloutCodec {
         in.getType(),
         new SchemaHistory(
             in.getEntriesList().stream()
-                .map(
-                    each ->
-                        new SchemaHistory.Deployed(
-                            each.getVersion(), each.getSchema(), decode(each.getSince())))
+                .map(each ->
+                    new SchemaHistory.Deployed(
+                        each.getVersion(), each.getSchema(), decode(each.getSince())))
                 .toList()));
   }
 }

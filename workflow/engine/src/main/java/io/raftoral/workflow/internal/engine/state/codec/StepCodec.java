@@ -34,50 +34,46 @@ public final class StepCodec {
   private StepCodec() {}
 
   static byte[] encode(int version, Command.Checkpoint c) {
-    return OrderedFieldWriter.encode(
-        out -> {
-          int checkpoint =
-              beginCommand(out, version, c.timeMs(), WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
-          writeRunRef(out, Checkpoint.RUN_FIELD_NUMBER, c.run(), c.slot());
-          if (!c.branch().path().isEmpty()) {
-            out.writeBytes(Checkpoint.BRANCH_FIELD_NUMBER, c.branch().encode());
-          }
-          writeAuthor(out, Checkpoint.BY_FIELD_NUMBER, c.author());
-          out.writeNumber(Checkpoint.BASE_FIELD_NUMBER, c.base());
-          out.writeNumber(Checkpoint.FIRST_FIELD_NUMBER, c.first());
-          writeOutcomes(out, Checkpoint.OUTCOMES_FIELD_NUMBER, c.outcomes());
-          out.endMessage(checkpoint);
-        });
+    return OrderedFieldWriter.encode(out -> {
+      int checkpoint =
+          beginCommand(out, version, c.timeMs(), WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
+      writeRunRef(out, Checkpoint.RUN_FIELD_NUMBER, c.run(), c.slot());
+      if (!c.branch().path().isEmpty()) {
+        out.writeBytes(Checkpoint.BRANCH_FIELD_NUMBER, c.branch().encode());
+      }
+      writeAuthor(out, Checkpoint.BY_FIELD_NUMBER, c.author());
+      out.writeNumber(Checkpoint.BASE_FIELD_NUMBER, c.base());
+      out.writeNumber(Checkpoint.FIRST_FIELD_NUMBER, c.first());
+      writeOutcomes(out, Checkpoint.OUTCOMES_FIELD_NUMBER, c.outcomes());
+      out.endMessage(checkpoint);
+    });
   }
 
   static byte[] encode(int version, Command.RequestPermit request) {
-    return OrderedFieldWriter.encode(
-        out -> {
-          int commandToken =
-              beginCommand(
-                  out, version, request.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
-          int holder = out.beginMessage(RequestPermit.HOLDER_FIELD_NUMBER);
-          out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, request.holder().node());
-          out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, request.holder().life());
-          out.endMessage(holder);
-          out.writeNumber(RequestPermit.NUMBER_FIELD_NUMBER, request.number());
-          int entry = out.beginMessage(RequestPermit.ENTRY_FIELD_NUMBER);
-          out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, request.entry().queue());
-          out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, request.entry().key());
-          out.writeNumber(
-              WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, request.entry().priority());
-          out.writeString(
-              WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER,
-              request.entry().deduplicationKey());
-          out.endMessage(entry);
-          writeRunRef(
-              out, RequestPermit.RUN_FIELD_NUMBER, request.run().run(), request.run().slot());
-          out.writeString(RequestPermit.EFFECT_FIELD_NUMBER, request.effect());
-          for (int i = 0; i < request.released().size(); i++) {
-            out.writeElement(RequestPermit.RETURNED_FIELD_NUMBER, request.released().get(i));
-          }
-          out.endMessage(commandToken);
-        });
+    return OrderedFieldWriter.encode(out -> {
+      int commandToken =
+          beginCommand(
+              out, version, request.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
+      int holder = out.beginMessage(RequestPermit.HOLDER_FIELD_NUMBER);
+      out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, request.holder().node());
+      out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, request.holder().life());
+      out.endMessage(holder);
+      out.writeNumber(RequestPermit.NUMBER_FIELD_NUMBER, request.number());
+      int entry = out.beginMessage(RequestPermit.ENTRY_FIELD_NUMBER);
+      out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, request.entry().queue());
+      out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, request.entry().key());
+      out.writeNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, request.entry().priority());
+      out.writeString(
+          WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER,
+          request.entry().deduplicationKey());
+      out.endMessage(entry);
+      writeRunRef(out, RequestPermit.RUN_FIELD_NUMBER, request.run().run(), request.run().slot());
+      out.writeString(RequestPermit.EFFECT_FIELD_NUMBER, request.effect());
+      for (int i = 0; i < request.released().size(); i++) {
+        out.writeElement(RequestPermit.RETURNED_FIELD_NUMBER, request.released().get(i));
+      }
+      out.endMessage(commandToken);
+    });
   }
 
   private static int beginCommand(OrderedFieldWriter out, int version, long timeMs, int kind)
@@ -165,26 +161,24 @@ public final class StepCodec {
   public static byte @Nullable [] encode(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Assigned a when a.result() instanceof Result.Value value ->
-          OrderedFieldWriter.encode(
-              out -> {
-                int assigned = out.beginMessage(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER);
-                out.writeString(Assigned.VARIABLE_FIELD_NUMBER, a.variable());
-                writeValue(out, Assigned.RESULT_FIELD_NUMBER, value);
-                out.endMessage(assigned);
-              });
+          OrderedFieldWriter.encode(out -> {
+            int assigned = out.beginMessage(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER);
+            out.writeString(Assigned.VARIABLE_FIELD_NUMBER, a.variable());
+            writeValue(out, Assigned.RESULT_FIELD_NUMBER, value);
+            out.endMessage(assigned);
+          });
       case Outcome.EffectDone e
           when e.result() instanceof Result.Value value && e.counts().isEmpty() ->
-          OrderedFieldWriter.encode(
-              out -> {
-                int effect = out.beginMessage(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER);
-                out.writeString(EffectDone.NAME_FIELD_NUMBER, e.name());
-                out.writeNumber(EffectDone.ATTEMPT_FIELD_NUMBER, e.attempt());
-                writeValue(out, EffectDone.RESULT_FIELD_NUMBER, value);
-                out.writeBytes(EffectDone.ARGUMENTS_FIELD_NUMBER, e.arguments());
-                out.writeBytes(EffectDone.INPUT_FIELD_NUMBER, e.input());
-                out.writeString(EffectDone.WORKER_FIELD_NUMBER, e.worker());
-                out.endMessage(effect);
-              });
+          OrderedFieldWriter.encode(out -> {
+            int effect = out.beginMessage(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER);
+            out.writeString(EffectDone.NAME_FIELD_NUMBER, e.name());
+            out.writeNumber(EffectDone.ATTEMPT_FIELD_NUMBER, e.attempt());
+            writeValue(out, EffectDone.RESULT_FIELD_NUMBER, value);
+            out.writeBytes(EffectDone.ARGUMENTS_FIELD_NUMBER, e.arguments());
+            out.writeBytes(EffectDone.INPUT_FIELD_NUMBER, e.input());
+            out.writeString(EffectDone.WORKER_FIELD_NUMBER, e.worker());
+            out.endMessage(effect);
+          });
       default -> null;
     };
   }
@@ -242,16 +236,15 @@ public final class StepCodec {
    */
   public static OrderedFieldWriter journalRecord(
       Author author, long timeMs, List<ByteString> outcomes, @Nullable RunCounters runCounters) {
-    return OrderedFieldWriter.measure(
-        out -> {
-          writeAuthor(out, JournalRecord.BY_FIELD_NUMBER, author);
-          out.writeSigned(JournalRecord.TIME_MS_FIELD_NUMBER, timeMs);
-          writeOutcomes(out, JournalRecord.OUTCOME_FIELD_NUMBER, outcomes);
-          if (runCounters != null) {
-            out.writeNumber(JournalRecord.CHECKPOINTS_FIELD_NUMBER, runCounters.checkpoints());
-            out.writeNumber(JournalRecord.REVISION_FIELD_NUMBER, runCounters.revision());
-          }
-        });
+    return OrderedFieldWriter.measure(out -> {
+      writeAuthor(out, JournalRecord.BY_FIELD_NUMBER, author);
+      out.writeSigned(JournalRecord.TIME_MS_FIELD_NUMBER, timeMs);
+      writeOutcomes(out, JournalRecord.OUTCOME_FIELD_NUMBER, outcomes);
+      if (runCounters != null) {
+        out.writeNumber(JournalRecord.CHECKPOINTS_FIELD_NUMBER, runCounters.checkpoints());
+        out.writeNumber(JournalRecord.REVISION_FIELD_NUMBER, runCounters.revision());
+      }
+    });
   }
 
   private static void writeRunRef(OrderedFieldWriter out, int field, long run, int slot)

@@ -184,25 +184,24 @@ public record Announcement(
     List<TypeVersion> entries = new ArrayList<>();
     build
         .types()
-        .forEach(
-            (type, code) -> {
-              String nodes = code.limited() ? "some" : "every";
-              String name =
-                  String.join(
-                      " ",
-                      "#code",
-                      Build.hex(code.fingerprint()),
-                      Build.hex(code.signature()),
-                      nodes,
-                      type.type());
-              entries.add(new TypeVersion(name, type.version()));
-              for (Map.Entry<String, Integer> marker : code.markers().entrySet()) {
-                String markerName =
-                    String.join(
-                        " ", "#marker", type.type(), Build.hex(marker.getValue()), marker.getKey());
-                entries.add(new TypeVersion(markerName, type.version()));
-              }
-            });
+        .forEach((type, code) -> {
+          String nodes = code.limited() ? "some" : "every";
+          String name =
+              String.join(
+                  " ",
+                  "#code",
+                  Build.hex(code.fingerprint()),
+                  Build.hex(code.signature()),
+                  nodes,
+                  type.type());
+          entries.add(new TypeVersion(name, type.version()));
+          for (Map.Entry<String, Integer> marker : code.markers().entrySet()) {
+            String markerName =
+                String.join(
+                    " ", "#marker", type.type(), Build.hex(marker.getValue()), marker.getKey());
+            entries.add(new TypeVersion(markerName, type.version()));
+          }
+        });
     return entries;
   }
 

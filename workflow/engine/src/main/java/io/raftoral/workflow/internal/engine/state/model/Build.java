@@ -38,9 +38,8 @@ public record Build(SortedMap<TypeVersion, Code> types) {
       return "";
     }
     StringBuilder text = new StringBuilder();
-    types.forEach(
-        (type, code) ->
-            text.append(type.type() + " " + type.version() + " " + hex(code.fingerprint) + "\n"));
+    types.forEach((type, code) ->
+        text.append(type.type() + " " + type.version() + " " + hex(code.fingerprint) + "\n"));
     return hex(hash(text.toString()));
   }
 

@@ -178,13 +178,12 @@ public final class OwnerTable {
   /** Returns the number of workflow ID slots of each process that owns any. */
   public Map<Holder, Integer> shares() {
     Map<Holder, Integer> shares = new LinkedHashMap<>();
-    slots.forEach(
-        (holder, ownedSlots) -> {
-          int idSlotCount = ownedSlots.get(0, SLOTS).cardinality();
-          if (idSlotCount > 0) {
-            shares.put(holder, idSlotCount);
-          }
-        });
+    slots.forEach((holder, ownedSlots) -> {
+      int idSlotCount = ownedSlots.get(0, SLOTS).cardinality();
+      if (idSlotCount > 0) {
+        shares.put(holder, idSlotCount);
+      }
+    });
     return shares;
   }
 
@@ -259,12 +258,11 @@ public final class OwnerTable {
     List<Holder> distinct = new ArrayList<>(owners());
     WorkflowProto.Owners.Builder out = WorkflowProto.Owners.newBuilder().setVersion(version);
     distinct.forEach(holder -> out.addHolders(holder.encode()));
-    types.forEach(
-        type ->
-            out.addTypes(
-                WorkflowProto.TypeVersion.newBuilder()
-                    .setType(type.type())
-                    .setVersion(type.version())));
+    types.forEach(type ->
+        out.addTypes(
+            WorkflowProto.TypeVersion.newBuilder()
+                .setType(type.type())
+                .setVersion(type.version())));
     out.setMarked(ByteString.copyFrom(marked.toByteArray()));
     int from = 0;
     while (from < owners.length) {

@@ -113,10 +113,9 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
     }
     boolean complete =
         updated.entrySet().stream()
-            .allMatch(
-                type ->
-                    type.getValue().codeSince != null
-                        && isOnAllNodesThatNeedIt(type.getKey(), members));
+            .allMatch(type ->
+                type.getValue().codeSince != null
+                    && isOnAllNodesThatNeedIt(type.getKey(), members));
     return new Rollouts(updated, complete ? buildsWith(members) : builds);
   }
 

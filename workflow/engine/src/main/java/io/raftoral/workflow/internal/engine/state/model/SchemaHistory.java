@@ -30,21 +30,20 @@ public record SchemaHistory(List<Deployed> entries) {
   public SchemaHistory update(SortedMap<Integer, Set<String>> announced, Rollouts.Since now) {
     List<Deployed> updated = new ArrayList<>(entries);
     Set<Deployed> current = new HashSet<>();
-    announced.forEach(
-        (version, schemas) -> {
-          Deployed last =
-              entries.reversed().stream()
-                  .filter(each -> each.version == version)
-                  .findFirst()
-                  .orElse(null);
-          if (schemas.size() == 1 && (last == null || !schemas.contains(last.schema))) {
-            last = new Deployed(version, schemas.iterator().next(), now);
-            updated.add(last);
-          }
-          if (last != null) {
-            current.add(last);
-          }
-        });
+    announced.forEach((version, schemas) -> {
+      Deployed last =
+          entries.reversed().stream()
+              .filter(each -> each.version == version)
+              .findFirst()
+              .orElse(null);
+      if (schemas.size() == 1 && (last == null || !schemas.contains(last.schema))) {
+        last = new Deployed(version, schemas.iterator().next(), now);
+        updated.add(last);
+      }
+      if (last != null) {
+        current.add(last);
+      }
+    });
     List<Deployed> kept = new ArrayList<>();
     long chars = 0;
     for (Deployed entry : updated.reversed()) {

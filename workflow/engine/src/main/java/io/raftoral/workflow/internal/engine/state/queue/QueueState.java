@@ -106,10 +106,9 @@ public final class QueueState {
     queues.clear();
     keys.clear();
     permits.load();
-    writer.queues(
-        queue ->
-            queues.put(
-                queue.getName(), LiveQueue.decode(queue, writer.keys.queueKeys(queue.getName()))));
+    writer.queues(queue ->
+        queues.put(
+            queue.getName(), LiveQueue.decode(queue, writer.keys.queueKeys(queue.getName()))));
     queues.values().forEach(scheduler::load);
   }
 

@@ -230,15 +230,14 @@ public final class ExpiryIndex {
    */
   private void announceNextLookups(Map<byte[], byte[]> remaining, Command.ExpireFinished command) {
     List<Command.RunRef> next = new ArrayList<>();
-    remaining.forEach(
-        (key, value) -> {
-          if (next.size() < command.maxLookups() && isExpired(key, command)) {
-            FinishedRun entry = decode(value);
-            if (!entry.hasManifest()) {
-              next.add(new Command.RunRef(ExpiryKeys.run(key), entry.getSlot()));
-            }
-          }
-        });
+    remaining.forEach((key, value) -> {
+      if (next.size() < command.maxLookups() && isExpired(key, command)) {
+        FinishedRun entry = decode(value);
+        if (!entry.hasManifest()) {
+          next.add(new Command.RunRef(ExpiryKeys.run(key), entry.getSlot()));
+        }
+      }
+    });
     if (!next.isEmpty()) {
       writer.events.add(new Applied.Expiring(next));
     }

@@ -54,10 +54,9 @@ public final class ExportReader {
         };
     new ExpiryReader(reader)
         .watermarks()
-        .forEach(
-            (partition, oldestMs) ->
-                reader.scan(
-                    keys.entriesFrom(partition, Math.max(oldestMs, from.endedMs())), collector));
+        .forEach((partition, oldestMs) ->
+            reader.scan(
+                keys.entriesFrom(partition, Math.max(oldestMs, from.endedMs())), collector));
     return first;
   }
 }

@@ -398,17 +398,15 @@ public final class OpenRun implements StepCodec.RunCounters {
     if (changed != null) {
       batch.put(keys.head(info.slot(), info.run()), RecordCodec.head(changed));
     }
-    dirtyVariables.forEach(
-        (name, last) ->
-            batch.put(
-                keys.variable(info.slot(), info.run(), name),
-                RecordCodec.encodeVariable(
-                    last.branch(), firstAssigned.getOrDefault(name, 0L), last.position())));
-    dirtyBranches.forEach(
-        (branch, head) ->
-            batch.put(
-                keys.branch(info.slot(), info.run(), branch),
-                RecordCodec.encodeBranchHead(branch, head)));
+    dirtyVariables.forEach((name, last) ->
+        batch.put(
+            keys.variable(info.slot(), info.run(), name),
+            RecordCodec.encodeVariable(
+                last.branch(), firstAssigned.getOrDefault(name, 0L), last.position())));
+    dirtyBranches.forEach((branch, head) ->
+        batch.put(
+            keys.branch(info.slot(), info.run(), branch),
+            RecordCodec.encodeBranchHead(branch, head)));
     headChanged = false;
     headBeforeSteps = null;
     dirtyVariables = Map.of();

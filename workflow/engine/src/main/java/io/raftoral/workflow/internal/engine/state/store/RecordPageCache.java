@@ -75,10 +75,9 @@ final class RecordPageCache {
         new ArrayDeque<>(
             changed.stream()
                 .map(each -> each.page)
-                .filter(
-                    page ->
-                        Arrays.compareUnsigned(page.key(), from) >= 0
-                            && Arrays.compareUnsigned(page.key(), range.to()) < 0)
+                .filter(page ->
+                    Arrays.compareUnsigned(page.key(), from) >= 0
+                        && Arrays.compareUnsigned(page.key(), range.to()) < 0)
                 .sorted(Comparator.comparing(RecordPage::key, Arrays::compareUnsigned))
                 .toList());
     boolean[] keepScanning = {true};

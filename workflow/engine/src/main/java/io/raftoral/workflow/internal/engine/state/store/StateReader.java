@@ -589,20 +589,17 @@ public sealed class StateReader permits StateWriter {
     Map<String, byte[]> variables = new LinkedHashMap<>();
     found.entrySet().stream()
         .sorted(Comparator.comparingLong(variable -> variable.getValue().getFirst()))
-        .forEach(
-            variable -> {
-              WorkflowProto.VariableRef last = variable.getValue();
-              boolean isLater =
-                  last.getLast() > position
-                      && RecordCodec.branch(last.getBranch()).equals(BranchPath.MAIN);
-              byte[] json =
-                  isLater
-                      ? earlierValue(info, variable.getKey(), position)
-                      : assignedValue(info, last);
-              if (json != null) {
-                variables.put(variable.getKey(), json);
-              }
-            });
+        .forEach(variable -> {
+          WorkflowProto.VariableRef last = variable.getValue();
+          boolean isLater =
+              last.getLast() > position
+                  && RecordCodec.branch(last.getBranch()).equals(BranchPath.MAIN);
+          byte[] json =
+              isLater ? earlierValue(info, variable.getKey(), position) : assignedValue(info, last);
+          if (json != null) {
+            variables.put(variable.getKey(), json);
+          }
+        });
     return variables;
   }
 
@@ -905,12 +902,11 @@ public sealed class StateReader permits StateWriter {
    */
   public List<QueueDescription> queues(long nowMs) {
     List<QueueDescription> queues = new ArrayList<>();
-    queues(
-        queue -> {
-          if (!queue.hasPause()) {
-            queues.add(describe(queue, List.of(), List.of(), nowMs));
-          }
-        });
+    queues(queue -> {
+      if (!queue.hasPause()) {
+        queues.add(describe(queue, List.of(), List.of(), nowMs));
+      }
+    });
     return queues;
   }
 
@@ -919,12 +915,11 @@ public sealed class StateReader permits StateWriter {
    */
   public List<QueueDescription> pausedTypes(long nowMs) {
     List<QueueDescription> types = new ArrayList<>();
-    queues(
-        queue -> {
-          if (queue.hasPause() && (queue.getPaused() || queue.getWaiting() > 0)) {
-            types.add(describe(queue, List.of(), List.of(), nowMs));
-          }
-        });
+    queues(queue -> {
+      if (queue.hasPause() && (queue.getPaused() || queue.getWaiting() > 0)) {
+        types.add(describe(queue, List.of(), List.of(), nowMs));
+      }
+    });
     return types;
   }
 
@@ -936,10 +931,8 @@ public sealed class StateReader permits StateWriter {
             .map(number -> get(keys.permitRequest(QueueKeys.PARKED_HOLDER, number)))
             .filter(Objects::nonNull)
             .map(stored -> RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored))
-            .anyMatch(
-                waiter ->
-                    waiter.getEntry().getQueue().equals(queue)
-                        && waiter.getEffect().equals(effect));
+            .anyMatch(waiter ->
+                waiter.getEntry().getQueue().equals(queue) && waiter.getEffect().equals(effect));
   }
 
   /**
@@ -1091,12 +1084,11 @@ public sealed class StateReader permits StateWriter {
    */
   public Map<String, Long> queueDueTimes() {
     Map<String, Long> due = new LinkedHashMap<>();
-    queues(
-        queue -> {
-          if (queue.hasDueMs()) {
-            due.put(queue.getName(), queue.getDueMs());
-          }
-        });
+    queues(queue -> {
+      if (queue.hasDueMs()) {
+        due.put(queue.getName(), queue.getDueMs());
+      }
+    });
     return due;
   }
 

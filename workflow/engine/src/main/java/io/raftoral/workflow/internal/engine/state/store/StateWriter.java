@@ -385,15 +385,14 @@ public final class StateWriter extends StateReader {
   /** Writes the batch. */
   public void write() {
     flushRecords();
-    written.forEach(
-        (key, last) -> {
-          byte[] value = last.value();
-          if (value == null) {
-            batch.delete(key);
-          } else {
-            batch.put(key, value);
-          }
-        });
+    written.forEach((key, last) -> {
+      byte[] value = last.value();
+      if (value == null) {
+        batch.delete(key);
+      } else {
+        batch.put(key, value);
+      }
+    });
     pages.write(batch);
     for (OpenRun run : changedRuns.values()) {
       run.write(keys, batch);

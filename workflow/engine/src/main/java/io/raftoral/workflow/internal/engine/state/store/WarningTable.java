@@ -162,16 +162,15 @@ public final class WarningTable {
           writer.deferred.chargeRead(value.length);
           return writer.deferred.hasBudget();
         });
-    counts.forEach(
-        (name, count) ->
-            add(
-                run,
-                new RunWarning(
-                    RunWarning.UNHANDLED_MESSAGE,
-                    "the run ended without receiving message "
-                        + name
-                        + "; send it to a new run if it still matters",
-                    count)));
+    counts.forEach((name, count) ->
+        add(
+            run,
+            new RunWarning(
+                RunWarning.UNHANDLED_MESSAGE,
+                "the run ended without receiving message "
+                    + name
+                    + "; send it to a new run if it still matters",
+                count)));
     long unread = pending - counts.values().stream().mapToLong(Long::longValue).sum();
     if (unread > 0 && writer.deferred.isLimited()) {
       add(run, new RunWarning(RunWarning.UNHANDLED_MESSAGE, OTHERS, unread));

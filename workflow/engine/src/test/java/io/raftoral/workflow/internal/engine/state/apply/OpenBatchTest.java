@@ -181,21 +181,20 @@ class OpenBatchTest {
     int runs = 3_000;
     AtomicInteger notifiedIndex = new AtomicInteger();
     FutureTask<Integer> reading =
-        new FutureTask<>(
-            () -> {
-              int missing = 0;
-              for (int seenIndex = notifiedIndex.get();
-                  seenIndex < runs;
-                  seenIndex = notifiedIndex.get()) {
-                missing += seenIndex > 0 && reader.info("w" + seenIndex) == null ? 1 : 0;
-                // Long enough for the batch to stay open again.
-                while (notifiedIndex.get()
-                    < Math.min(runs, seenIndex + 2 * OpenBatch.EAGER_BATCHES_AFTER_READ)) {
-                  Thread.onSpinWait();
-                }
-              }
-              return missing;
-            });
+        new FutureTask<>(() -> {
+          int missing = 0;
+          for (int seenIndex = notifiedIndex.get();
+              seenIndex < runs;
+              seenIndex = notifiedIndex.get()) {
+            missing += seenIndex > 0 && reader.info("w" + seenIndex) == null ? 1 : 0;
+            // Long enough for the batch to stay open again.
+            while (notifiedIndex.get()
+                < Math.min(runs, seenIndex + 2 * OpenBatch.EAGER_BATCHES_AFTER_READ)) {
+              Thread.onSpinWait();
+            }
+          }
+          return missing;
+        });
     Thread.ofPlatform().daemon().start(reading);
     while (index < runs) {
       startNext();
