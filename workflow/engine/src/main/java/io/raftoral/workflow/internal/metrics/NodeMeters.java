@@ -54,7 +54,12 @@ public final class NodeMeters implements MeterBinder {
   private Measurements nextBaseline;
   private long nextBaselineNanos;
 
-  public NodeMeters(RaftoralNode node) {
+  /** With this return type, the JVM can verify a caller although Micrometer is absent. */
+  public static MeterBinder of(RaftoralNode node) {
+    return new NodeMeters(node);
+  }
+
+  private NodeMeters(RaftoralNode node) {
     if (!(node instanceof MetricsSource source)) {
       throw new IllegalArgumentException("not a node that was started by Raftoral: " + node);
     }

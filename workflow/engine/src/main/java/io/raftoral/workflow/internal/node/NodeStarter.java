@@ -75,7 +75,7 @@ public final class NodeStarter implements NodeProvider {
 
   @Override
   public MeterBinder meters(RaftoralNode node) {
-    return new NodeMeters(node);
+    return NodeMeters.of(node);
   }
 
   /**
