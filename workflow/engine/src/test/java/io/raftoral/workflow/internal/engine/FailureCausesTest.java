@@ -128,7 +128,7 @@ class FailureCausesTest extends Scenarios {
     testCluster.settle();
     assertThat(testCluster.describe(2, "w").failureTrace())
         .contains("Refusing.run(")
-        .doesNotContain("workflow.annotated.");
+        .doesNotContain("internal.annotated.");
   }
 
   @Test

@@ -49,7 +49,7 @@ final class ExceptionSources {
       Pattern.compile(
           "(org/slf4j/|kotlin/jvm/internal/Intrinsics|"
               + API
-              + "(weave/|Saga[.])|java/lang/(Object|Record)[.]<init>|java/util/List[.]of[(]"
+              + "(internal/weave/|Saga[.])|java/lang/(Object|Record)[.]<init>|java/util/List[.]of[(]"
               + "|java/lang/[A-Za-z]+[.](valueOf[(].[)]|[a-z]+Value[(])).*");
 
   private final StateTrace trace;
