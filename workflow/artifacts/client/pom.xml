@@ -21,6 +21,8 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-api</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-annotated</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-weaver</artifactId><scope>provided</scope></dependency>
+    <!-- An application's module-info.java must require it, on behalf of these automatic modules. -->
+    <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId></dependency>
   </dependencies>
   <build>
     <plugins>
