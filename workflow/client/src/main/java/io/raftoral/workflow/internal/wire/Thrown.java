@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +71,11 @@ final class Thrown {
           "io.raftoral.workflow.internal.payload.",
           "io.raftoral.workflow.internal.engine.runtime.",
           "io.raftoral.workflow.internal.weave.");
+
+  /** Matches the start of the internal packages whose exceptions can reach workflow code. */
+  private static final Pattern OWN_EXCEPTION =
+      Pattern.compile(
+          "^io\\.raftoral\\.workflow\\.internal\\.(?=(engine\\.(operation|replica)|payload|wire)\\.)");
 
   private int remainingChars = MAX_CHARS;
 
@@ -184,7 +190,7 @@ final class Thrown {
 
   /** Journals name the library's own exceptions without the {@code internal} of their package. */
   private static String storedName(Class<?> type) {
-    return type.getName().replace("io.raftoral.workflow.internal.", "io.raftoral.workflow.");
+    return OWN_EXCEPTION.matcher(type.getName()).replaceFirst("io.raftoral.workflow.");
   }
 
   /** Returns the fields of a cause that fit in the remaining space. */
