@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { newKey, type Problem, problemOf } from '../api/client';
 import { useMayAct, useMayStart } from '../session';
 import { Command } from './copy';
@@ -51,6 +51,12 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
   const [problem, setProblem] = useState<Problem | null>(null);
   const [busy, setBusy] = useState(false);
   const [done, setDone] = useState(false);
+  /** The form that was last sent successfully. Only a query can be sent again without asking for that. */
+  const [sent, setSent] = useState<string | null>(null);
+  const spent = sent === props.form && role !== 'reader';
+  /** Set at once, unlike `busy`: two submissions can precede the next render. */
+  const sending = useRef(false);
+  const [replans, setReplans] = useState(0);
   const missing = props.missing ?? '';
   const asked = useRef(false);
 
@@ -79,16 +85,25 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
       over = true;
       clearTimeout(timer);
     };
-  }, [props.form, missing]);
+  }, [props.form, missing, replans]);
+
+  useLayoutEffect(() => {
+    sending.current = busy;
+  });
 
   const carryOut = async (event: Event): Promise<void> => {
     event.preventDefault();
+    if (sending.current || spent) {
+      return;
+    }
+    sending.current = true;
     setBusy(true);
     setProblem(null);
     try {
       props.onDone(await props.send({ dryRun: false, key: key.current }));
       // The dialog may stay open to show the result. Sending again is a new action.
       key.current = newKey();
+      setSent(props.form);
       setDone(true);
       setBusy(false);
     } catch (thrown) {
@@ -111,11 +126,21 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
         {!mayAct && <p class="notice">This action requires the {role} role. The CLI command needs its own client certificate.</p>}
         <Command text={props.undecided === true ? undefined : plan?.command} />
         <footer>
+          {spent && (
+            <button type="button" onClick={() => setSent(null)}>
+              Repeat…
+            </button>
+          )}
+          {props.undecided === true && plan === null && problem !== null && (
+            <button type="button" onClick={() => setReplans(replans + 1)}>
+              Try again
+            </button>
+          )}
           {missing !== '' && <span class="muted">{missing}</span>}
           <button type="button" onClick={props.onClose}>
             {done ? 'Close' : 'Dismiss'}
           </button>
-          <button type="submit" class={props.danger === true ? 'danger' : 'primary'} disabled={busy || !mayAct || missing !== '' || props.undecided === true}>
+          <button type="submit" class={props.danger === true ? 'danger' : 'primary'} disabled={busy || spent || !mayAct || missing !== '' || props.undecided === true}>
             {busy ? 'Waiting…' : props.confirm}
           </button>
         </footer>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
-import { jsonObject, send } from '../api/client';
+import { jsonObject, problemOf, send } from '../api/client';
 import type { Batch, BatchStart } from '../api/types';
 import { type Filter, narrows, toBatchFilter } from '../model/filter';
 import { count, counted } from '../model/text';
@@ -91,7 +91,9 @@ export function BatchDialog({
   const [signal, setSignal] = useState(onlyName(handlers));
   const [value, setValue] = useState<Edited>(initialEdit(schemaOf(handlers.find(one => one.name === signal))));
   const [plan, setPlan] = useState<Batch | null>(null);
+  /** Identifies the counted runs, to which the batch is limited. */
   const asOf = useRef<string | undefined>(undefined);
+  const [recounts, setRecounts] = useState(0);
   const schema = schemaOf(handlers.find(one => one.name === signal));
 
   const fields = {
@@ -109,19 +111,27 @@ export function BatchDialog({
     value: action === 'SIGNAL' ? (value.json ?? undefined) : undefined,
   };
   const total = plan?.total;
+  const start = async ({ dryRun, key }: Try): Promise<Batch> => {
+    try {
+      return await send('POST', ['batches'], jsonObject({ ...fields, asOf: JSON.stringify(asOf.current) }), { query: { dryRun }, key });
+    } catch (thrown) {
+      if (problemOf(thrown).code === 'UNKNOWN_PREVIEW') {
+        asOf.current = undefined;
+        setPlan(null);
+        setRecounts(before => before + 1);
+      }
+      throw thrown;
+    }
+  };
   return (
     <ActionDialog<Batch>
       title={verb + 'multiple runs'}
       confirm={total === undefined ? known.label : verb + counted(total, 'run')}
       danger={known.danger}
-      form={JSON.stringify(fields)}
+      form={JSON.stringify([fields, recounts])}
+      undecided={plan === null}
       missing={badRate ? 'Enter a positive rate, or none' : action === 'FAIL_STEP' && step === '' ? 'Enter the name of the step' : action !== 'SIGNAL' ? '' : signal === '' ? 'Enter a signal name' : value.problem}
-      send={({ dryRun, key }: Try) =>
-        send('POST', ['batches'], jsonObject({ ...fields, asOf: asOf.current === undefined ? undefined : JSON.stringify(asOf.current) }), {
-          query: { dryRun },
-          key,
-        })
-      }
+      send={start}
       onPlan={planned => {
         asOf.current = planned.asOf;
         setPlan(planned);
@@ -136,10 +146,15 @@ export function BatchDialog({
         {total === undefined ? 'Counting…' : <strong>{counted(total, 'run')}</strong>}
         {chosen === 'matching' && !narrows(filter) && <span class="bad-text"> – no filter is set, so this affects every run in the cluster</span>}
       </p>
-      {(plan?.leftOut ?? 0) > 0 && (
-        <p>Excluded: {counted(plan!.leftOut!, 'workflow')} for which only an earlier run matches.</p>
+      {recounts > 0 && (
+        <p class="notice" role="alert">
+          The console has lost its count, as after a restart, and has counted again. Check the number before you confirm.
+        </p>
       )}
-      <p class="muted">{known.explained} Runs that start after this count are not affected.</p>
+      {(plan?.leftOut ?? 0) > 0 && (
+        <p>Excluded: {counted(plan!.leftOut!, 'workflow')} for which only an earlier run matches, or which stopped matching.</p>
+      )}
+      <p class="muted">{known.explained} Runs that start or begin to match after this count are not affected.</p>
       {(action === 'CANCEL' || action === 'TERMINATE') && (
         <label class="field">
           Reason (recorded with each run)

@@ -136,8 +136,8 @@ export function BatchView({ route }: { route: Route }): JSX.Element {
       </p>
       {(batch.leftOut ?? 0) > 0 && (
         <p>
-          Excluded: {counted(batch.leftOut!, 'workflow')} for which only an earlier run matches. Start another batch to include their
-          latest runs.
+          Excluded: {counted(batch.leftOut!, 'workflow')} for which only an earlier run matches, or which stopped matching after the
+          count. Start another batch to include their latest runs.
         </p>
       )}
       {batch.state === 'STOPPED' && (

@@ -81,7 +81,7 @@ function PauseDialog({ type, paused, reload, onClose }: Props & { onClose: () =>
   const [periodMs, setPeriodMs] = useState(paused !== undefined && paused.periodMs in PERIODS ? paused.periodMs : 1_000);
   const title = paused === undefined ? 'Pause' : 'Resume';
   const valid = /^([1-9]\d{0,5})?$/.test(rate);
-  const body = paused === undefined ? null : JSON.stringify({ rate: Number(rate), periodMs });
+  const body = paused === undefined ? null : JSON.stringify({ rate: rate === '' ? undefined : Number(rate), periodMs });
   return (
     <ActionDialog<Done>
       title={

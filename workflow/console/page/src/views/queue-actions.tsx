@@ -15,14 +15,16 @@ const CHANGES: Record<QueueChange, { title: string; explained: string; done: str
   pause: { title: 'Pause', explained: 'Stops dispatching until the queue is resumed. Running entries continue, and new entries are still accepted.', done: 'The queue is paused' },
   resume: { title: 'Resume', explained: 'Dispatches waiting entries and accepts new ones.', done: 'The queue was resumed' },
   drain: { title: 'Drain', explained: 'Rejects new entries. Waiting entries are dispatched until the queue is empty.', done: 'The queue is draining' },
-  purge: { title: 'Purge', explained: 'Terminates all waiting runs before they start. This cannot be undone.', done: 'The queue was purged' },
+  purge: { title: 'Purge', explained: 'Terminates the counted runs that are still waiting. Runs that arrive later are kept, and side effects keep waiting. This cannot be undone.', done: 'The queue was purged' },
   delete: { title: 'Delete', explained: 'Running entries continue. Later requests for this queue are rejected.', done: 'The queue is deleted' },
 };
 
 /** Confirms an action on a queue. It is rejected if the queue has changed since it was displayed. */
 export function QueueDialog({ queue, change, onClose }: { queue: Queue; change: QueueChange; onClose: () => void }): JSX.Element {
   const { title, explained, done } = CHANGES[change];
-  const hard = change === 'purge' || change === 'delete';
+  const [plan, setPlan] = useState<Done | null>(null);
+  const purge = change === 'purge';
+  const hard = purge || change === 'delete';
   return (
     <ActionDialog<Done>
       title={
@@ -30,12 +32,14 @@ export function QueueDialog({ queue, change, onClose }: { queue: Queue; change: 
           {title} <Text value={queue.queue} max={60} />
         </>
       }
-      confirm={change === 'purge' ? 'Purge ' + counted(queue.waiting, 'entry', 'entries') : title}
+      confirm={plan?.total === undefined ? title : 'Purge ' + counted(plan.total, 'entry', 'entries')}
       danger={hard}
       form={change}
+      undecided={purge && plan?.preview === undefined}
+      onPlan={setPlan}
       send={({ dryRun, key }: Try) =>
         send(change === 'delete' ? 'DELETE' : 'POST', change === 'delete' ? ['queues', queue.queue] : ['queues', queue.queue, change], null, {
-          query: { dryRun, revision: queue.revision },
+          query: purge ? { dryRun, preview: plan?.preview } : { dryRun, revision: queue.revision },
           key,
         })
       }
@@ -54,6 +58,8 @@ export function QueueDialog({ queue, change, onClose }: { queue: Queue; change: 
 }
 
 const NUMBER = /^\d{0,9}$/;
+
+const ZERO = 'A limit must be at least 1. To stop dispatching, use Pause';
 
 /** The expected revision when a queue is created. */
 const NO_QUEUE = 'none';
@@ -97,6 +103,7 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
     waiting: given(fields.waiting),
   });
   const wrong = Object.values(fields).find(text => !NUMBER.test(text));
+  const zero = Object.values(fields).some(text => /^0+$/.test(text));
   return (
     <ActionDialog<Done>
       title={
@@ -110,7 +117,7 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
       }
       confirm={queue === null ? 'Create' : 'Save'}
       form={name + body}
-      missing={name.trim() === '' ? 'Enter a name' : wrong !== undefined ? '"' + wrong + '" is not a whole number' : ''}
+      missing={name.trim() === '' ? 'Enter a name' : wrong !== undefined ? '"' + wrong + '" is not a whole number' : zero ? ZERO : ''}
       send={({ dryRun, key }: Try) => send('PUT', ['queues', name.trim()], body, { query: { dryRun, revision: queue?.revision ?? NO_QUEUE }, key })}
       onDone={() => {
         announce(queue === null ? 'The queue was created' : 'The limits were updated');

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { get } from '../api/client';
 import { useConnection } from '../api/live';
 import { type Loaded, useLoad } from '../api/load';
@@ -123,9 +123,29 @@ function Permits({ queue }: { queue: Queue }): JSX.Element {
   );
 }
 
+type List = 'places' | 'waits';
+
+/** The number of entries of each list in a response. */
+const PAGE = 100;
+
+/** Loads a queue with the wanted number of permit holders and waiting entries. */
+async function loadQueue(name: string, wanted: Record<List, number>, signal: AbortSignal): Promise<Queue> {
+  const queue = await get<Queue>(['queues', name], {}, signal);
+  for (const list of ['places', 'waits'] as const) {
+    const entries: Entry[] = queue[list] ?? [];
+    for (let page = entries; page.length === PAGE && entries.length < wanted[list] && page[0]!.cursor !== ''; entries.push(...page)) {
+      page = (await get<Queue>(['queues', name], { after: page.at(-1)!.cursor }, signal))[list] ?? [];
+    }
+  }
+  return queue;
+}
+
 export function QueueView({ route }: { route: Route }): JSX.Element {
   const name = route.path[1] ?? '';
-  const loaded = usePolling('queue ' + name, signal => get<Queue>(['queues', name], {}, signal));
+  const [wanted, setWanted] = useState({ places: PAGE, waits: PAGE });
+  const loaded = usePolling('queue ' + name, signal => loadQueue(name, wanted, signal));
+  useEffect(() => loaded.reload(), [wanted]);
+  const more = (list: List): void => setWanted({ ...wanted, [list]: (loaded.data?.[list]?.length ?? 0) + PAGE });
   const mayAct = useMayAct();
   const [open, setOpen] = useState<{ change: QueueChange | 'limits'; queue: Queue } | null>(null);
   const [at, setAt] = useState<number | null>(null);
@@ -180,11 +200,11 @@ export function QueueView({ route }: { route: Route }): JSX.Element {
       <div class="halves">
         <section>
           <h2>Permit holders</h2>
-          <Entries entries={queue.places ?? []} total={queue.running} none="No permits are in use." />
+          <Entries entries={queue.places ?? []} total={queue.running} none="No permits are in use." onMore={() => more('places')} />
         </section>
         <section>
           <h2>Waiting, in order of arrival</h2>
-          <Entries entries={queue.waits ?? []} total={queue.waiting} none="No entries are waiting." />
+          <Entries entries={queue.waits ?? []} total={queue.waiting} none="No entries are waiting." onMore={() => more('waits')} />
         </section>
       </div>
       {open !== null &&
@@ -202,7 +222,7 @@ const DEFAULT_PRIORITY = 5;
 type Entry = NonNullable<Queue['places']>[number] & { priority?: number };
 
 /** Lists a queue's runs and side effects, with their keys and ages. */
-function Entries({ entries, total, none }: { entries: Entry[]; total: number; none: string }): JSX.Element {
+function Entries({ entries, total, none, onMore }: { entries: Entry[]; total: number; none: string; onMore: () => void }): JSX.Element {
   if (entries.length === 0) {
     return <p class="muted">{none}</p>;
   }
@@ -227,7 +247,17 @@ function Entries({ entries, total, none }: { entries: Entry[]; total: number; no
           ))}
         </tbody>
       </table>
-      {total > entries.length && <p class="muted more-below">and {count(total - entries.length)} more</p>}
+      {total > entries.length && (
+        <p class="muted more-below">
+          and {count(total - entries.length)} more{' '}
+          {/* A node of an older release sends no cursors. */}
+          {entries.at(-1)!.cursor !== '' && (
+            <button type="button" class="small" onClick={onMore}>
+              Show more
+            </button>
+          )}
+        </p>
+      )}
     </div>
   );
 }

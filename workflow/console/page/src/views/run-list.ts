@@ -1,5 +1,5 @@
-import { useState } from 'preact/hooks';
-import { get, type Problem, problemOf } from '../api/client';
+import { useEffect, useState } from 'preact/hooks';
+import { get, type Problem } from '../api/client';
 import { useStreamingSearch } from '../api/found';
 import { useTopic } from '../api/live';
 import { useLoad } from '../api/load';
@@ -8,6 +8,8 @@ import { type Filter, subjectOf, toParameters } from '../model/filter';
 import { useTypes } from '../session';
 
 const PAGE = 100;
+/** The most runs that one request returns. */
+const MAX_PAGE = 1_000;
 const BUILT_IN = ['#waiting', '#failing', '#attention'];
 /** The minimum refresh interval. */
 const REFRESH_MS = 2_000;
@@ -57,53 +59,56 @@ export function useRuns(key: string, filter: Filter): RunList {
 }
 
 /**
- * Refreshes only the first page. Later pages stay as they were loaded.
+ * Reloads all displayed runs together, so that they are current and have no gaps.
  * @param off disables loading
  */
 function usePages(key: string, filter: Filter, off: boolean): RunList {
   const statistics = useTopic('statistics');
-  const load = (signal?: AbortSignal, pageToken?: string): Promise<RunPage> =>
-    get<RunPage>(['runs'], { ...toParameters(filter, Date.now()), limit: PAGE, pageToken }, signal);
-  const first = useLoad<RunPage | null>(
+  const [asked, setAsked] = useState({ key, runs: PAGE });
+  const wanted = asked.key === key ? asked.runs : PAGE;
+  const first = useLoad<Pages | null>(
     off ? 'off' : key,
-    signal => (off ? Promise.resolve(null) : load(signal)),
+    signal => (off ? Promise.resolve(null) : loadPages(filter, wanted, signal)),
     off || statistics === null ? 0 : JSON.stringify([statistics.counts, statistics.index.ready, statistics.attention]),
     REFRESH_MS,
   );
-  const [below, setBelow] = useState<{ key: string; pages: RunPage[] }>({ key, pages: [] });
-  const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState<Problem | null>(null);
-  const pages = below.key === key ? below.pages : [];
-  const last = pages.at(-1) ?? first.data;
-  const more = async (): Promise<void> => {
-    setBusy(true);
-    setProblem(null);
-    try {
-      const page = await load(undefined, last?.nextPageToken ?? undefined);
-      setBelow({ key, pages: [...pages, page] });
-    } catch (thrown) {
-      setProblem(problemOf(thrown));
+  useEffect(() => {
+    if (asked.runs > PAGE) {
+      first.reload();
     }
-    setBusy(false);
-  };
-  const runs = new Map<number, Run>();
-  for (const page of [first.data, ...pages]) {
-    page?.runs.filter(run => !runs.has(run.run)).forEach(run => runs.set(run.run, run));
-  }
+  }, [asked]);
   return {
-    runs: first.data === null ? null : [...runs.values()],
-    hasMore: (last?.nextPageToken ?? null) !== null,
+    runs: first.data?.runs ?? null,
+    hasMore: (first.data?.nextPageToken ?? null) !== null,
     total: first.data?.total ?? null,
     command: first.data?.command,
-    warnings: Object.assign({}, ...[first.data, ...pages].map(page => page?.warnings)),
+    warnings: first.data?.warnings ?? {},
     failures: first.data?.failures ?? [],
     groups: first.data?.groups ?? [],
     truncated: first.data?.groupsTruncated === true || first.data?.failuresTruncated === true,
     indexed: first.data?.index?.ready === false ? first.data.index.indexed : null,
     omitted: first.data?.index?.omitted ? { runs: first.data.index.omitted, since: first.data.index.completeSince ?? null } : null,
-    problem: problem ?? first.problem,
-    busy,
-    more: () => void more(),
+    problem: first.problem,
+    busy: first.data?.wanted !== wanted && first.problem === null,
+    more: () => setAsked({ key, runs: (first.data?.wanted ?? 0) + PAGE }),
     reload: first.reload,
   };
+}
+
+/** The first page, with the runs of all pages, and the number of runs that was requested. */
+type Pages = RunPage & { wanted: number };
+
+async function loadPages(filter: Filter, wanted: number, signal: AbortSignal): Promise<Pages> {
+  const query = toParameters(filter, Date.now());
+  const load = (limit: number, pageToken?: string): Promise<RunPage> => get<RunPage>(['runs'], { ...query, limit: Math.min(limit, MAX_PAGE), pageToken }, signal);
+  const all = await load(wanted);
+  // A run that ends between two requests can be on both pages.
+  const runs = new Map(all.runs.map(run => [run.run, run]));
+  while (wanted > PAGE && runs.size < wanted && typeof all.nextPageToken === 'string') {
+    const page = await load(wanted - runs.size, all.nextPageToken);
+    page.runs.forEach(run => runs.set(run.run, run));
+    all.warnings = { ...all.warnings, ...page.warnings };
+    all.nextPageToken = page.nextPageToken;
+  }
+  return { ...all, runs: [...runs.values()], wanted };
 }

@@ -482,9 +482,12 @@ function queues(cluster: Cluster, call: Call, id: string, what: string): unknown
     if (found === undefined) {
       throw new Refusal(404, 'UNKNOWN_WORKFLOW', 'There is no queue "' + id + '"');
     }
-    return { ...found, ...data.entries(found) };
+    return { ...found, ...data.entries(found, call.query.get('after') ?? '') };
   }
-  if ((call.query.get('revision') ?? '') !== (found?.revision ?? 'none')) {
+  if (what === 'purge' && call.dryRun && found !== undefined) {
+    return { done: false, command: 'raftoral queue purge ' + id, total: found.waiting, preview: found.revision };
+  }
+  if ((call.query.get('preview') ?? call.query.get('revision') ?? '') !== (found?.revision ?? 'none')) {
     throw new Refusal(409, 'ID_IN_USE', 'nothing was done to queue "' + id + '": it was modified after you read it; reload it and try again');
   }
   if (!call.dryRun && found !== undefined) {

@@ -341,7 +341,7 @@ export function queues(): Queue[] {
 }
 
 /** Returns a queue's permit holders and waiting entries. */
-export function entries({ running, waiting, queue }: Queue): Pick<Queue, 'places' | 'waits'> {
+export function entries({ running, waiting, queue }: Queue, after = ''): Pick<Queue, 'places' | 'waits'> {
   const entry = (i: number): { workflow: string; run: number; effect: string; key: string; since: string } => ({
     workflow: 'order-' + (3_900 - i),
     run: 7_900 - i,
@@ -349,9 +349,13 @@ export function entries({ running, waiting, queue }: Queue): Pick<Queue, 'places
     key: queue === 'payments' ? CUSTOMERS[i % CUSTOMERS.length]! : '',
     since: iso(BEGIN - 95_000 + i * 700),
   });
+  const page = (list: string, total: number): number[] => {
+    const first = after.startsWith(list) ? Number(after.slice(list.length)) + 1 : 0;
+    return Array.from({ length: Math.min(100, total - first) }, (_, i) => first + i);
+  };
   return {
-    places: Array.from({ length: running }, (_, i) => entry(i + 100)),
-    waits: Array.from({ length: Math.min(100, waiting) }, (_, i) => ({ ...entry(i), priority: i % 7 === 3 ? 1 : 5 })),
+    places: page('05', running).map(i => ({ ...entry(i + 100), cursor: '05' + i })),
+    waits: page('01', waiting).map(i => ({ ...entry(i), cursor: '01' + i, priority: i % 7 === 3 ? 1 : 5 })),
   };
 }
 

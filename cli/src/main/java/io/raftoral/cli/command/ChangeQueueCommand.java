@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code queue pause}, {@code resume}, {@code drain}, {@code purge} and {@code delete}. */
+/** {@code queue pause}, {@code resume}, {@code drain} and {@code delete}. */
 abstract class ChangeQueueCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
@@ -70,22 +70,6 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     String change(Queues queues, String name) {
       queues.drain(name);
       return "is draining";
-    }
-  }
-
-  @Command(
-      name = "purge",
-      description = "Terminate all runs that are currently queued. Started runs continue.",
-      mixinStandardHelpOptions = true)
-  static final class Purge extends ChangeQueueCommand {
-    Purge(Screen screen, ConnectionOptions client) {
-      super(screen, client);
-    }
-
-    @Override
-    String change(Queues queues, String name) {
-      queues.purge(name);
-      return "is purged";
     }
   }
 

@@ -69,7 +69,7 @@ public final class ClientCommands {
         .addSubcommand(new ChangeQueueCommand.Pause(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeQueueCommand.Resume(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeQueueCommand.Drain(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeQueueCommand.Purge(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new PurgeQueueCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeQueueCommand.Delete(screen, new ConnectionOptions(environment)));
   }
 

@@ -8,11 +8,13 @@ import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.internal.base.Durations;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -29,6 +31,12 @@ final class DescribeQueueCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
 
+  @Option(
+      names = "--after",
+      paramLabel = "CURSOR",
+      description = "Continue the list of queued runs or of permit holders after this entry.")
+  private String after = "";
+
   DescribeQueueCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;
     this.client = client;
@@ -39,7 +47,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
     QueueDescription queue;
     Map<String, String> blocked;
     try (RaftoralClient cluster = client.connect()) {
-      queue = cluster.queues().describe(name);
+      queue = cluster.queues().describe(name, after);
       blocked = blockedHolders(cluster, queue);
     }
     if (client.json()) {
@@ -53,6 +61,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
             .put("effect", permit.effect())
             .put("key", permit.key())
             .put("since", permit.since().toString())
+            .put("cursor", permit.cursor())
             .put("blocked", blocked.get(permit.workflowId()));
       }
       ArrayNode waits = json.putArray("waits");
@@ -64,7 +73,8 @@ final class DescribeQueueCommand implements Callable<Integer> {
             .put("effect", wait.effect())
             .put("key", wait.key())
             .put("priority", wait.priority())
-            .put("since", wait.since().toString());
+            .put("since", wait.since().toString())
+            .put("cursor", wait.cursor());
       }
       screen.line(Json.text(json));
     } else {
@@ -129,9 +139,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
               + ", since "
               + Times.seconds(wait.since()));
     }
-    if (queue.waiting() > queue.waits().size()) {
-      details.add("", "… and " + (queue.waiting() - queue.waits().size()) + " more");
-    }
+    addMore(details, queue.waiting(), queue.waits().stream().map(QueueWait::cursor).toList());
     details.add(
         "started",
         queue.begun()
@@ -148,9 +156,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
               + Times.seconds(permit.since())
               + (blocked.containsKey(permit.workflowId()) ? ", BLOCKED" : ""));
     }
-    if (queue.running() > queue.places().size()) {
-      details.add("", "… and " + (queue.running() - queue.places().size()) + " more");
-    }
+    addMore(details, queue.running(), queue.places().stream().map(QueuePlace::cursor).toList());
     if (!blocked.isEmpty()) {
       details.add(
           "blocked",
@@ -159,6 +165,14 @@ final class DescribeQueueCommand implements Callable<Integer> {
       details.add("", "raftoral workflow replicas ID shows the cause");
     }
     details.print(screen);
+  }
+
+  /** Points to the next page of a list, if this one is full. */
+  private static void addMore(DetailTable details, long total, List<String> cursors) {
+    if (total > cursors.size() && cursors.size() == QueueDescription.MAX_PLACES) {
+      String next = cursors.getLast().isEmpty() ? "" : "; for the next, add --after=" + cursors.getLast();
+      details.add("", "… " + cursors.size() + " of " + total + " are shown" + next);
+    }
   }
 
   private static String describeEntry(String effect, String workflowId, String key) {

@@ -28,6 +28,8 @@ final class PutQueueCommand implements Callable<Integer> {
   /** The maximum number of attempts if the queue is changed concurrently. */
   private static final int MAX_ATTEMPTS = 10;
 
+  private static final String UNLIMITED = "unlimited";
+
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
   @Mixin private final RevisionOption revision = new RevisionOption();
@@ -38,14 +40,15 @@ final class PutQueueCommand implements Callable<Integer> {
   @Option(
       names = "--running",
       paramLabel = "N",
-      description = "Concurrency limit; 0 for unlimited.")
+      converter = LimitArgument.class,
+      description = "Concurrency limit, or unlimited.")
   private @Nullable Integer running;
 
   @Option(
       names = "--running-per-key",
       paramLabel = "N",
-      description =
-          "Concurrency limit per key, for example 1 to run sequentially; 0 for unlimited.")
+      converter = LimitArgument.class,
+      description = "Concurrency limit per key, for example 1 to run sequentially, or unlimited.")
   private @Nullable Integer runningPerKey;
 
   @Option(
@@ -53,7 +56,7 @@ final class PutQueueCommand implements Callable<Integer> {
       paramLabel = "N/TIME",
       converter = RateArgument.class,
       description =
-          "Rate limit in starts per period, for example 200/1s or 1000/1h; 0/1s for unlimited.")
+          "Rate limit in starts per period, for example 200/1s or 1000/1h, or unlimited.")
   private @Nullable Rate rate;
 
   @Option(
@@ -88,14 +91,43 @@ final class PutQueueCommand implements Callable<Integer> {
   /** A count per period. */
   record Rate(int count, Duration period) {}
 
-  /** Reads {@code 200/1s}. */
+  /** Reads a positive limit, or {@code unlimited} as 0. An operator who types 0 means "none". */
+  static final class LimitArgument implements ITypeConverter<Integer> {
+    @Override
+    public Integer convert(String text) {
+      if (text.equals(UNLIMITED)) {
+        return 0;
+      }
+      try {
+        return positive(Integer.parseInt(text));
+      } catch (NumberFormatException malformed) {
+        throw new TypeConversionException(
+            "expected a whole number or unlimited, but got \"" + text + "\"");
+      }
+    }
+  }
+
+  private static int positive(int limit) {
+    if (limit < 1) {
+      throw new TypeConversionException(
+          "a limit must be positive or unlimited, but is "
+              + limit
+              + "; to stop dispatching, pause the queue or the workflow type");
+    }
+    return limit;
+  }
+
+  /** Reads {@code 200/1s} or {@code unlimited}. */
   static final class RateArgument implements ITypeConverter<Rate> {
     @Override
     public Rate convert(String text) {
+      if (text.equals(UNLIMITED)) {
+        return new Rate(0, Duration.ofSeconds(1));
+      }
       int slash = text.indexOf('/');
       try {
         return new Rate(
-            Integer.parseInt(text.substring(0, Math.max(0, slash))),
+            positive(Integer.parseInt(text.substring(0, Math.max(0, slash)))),
             DurationArgument.parse(text.substring(slash + 1)));
       } catch (IllegalArgumentException malformed) {
         throw new TypeConversionException(

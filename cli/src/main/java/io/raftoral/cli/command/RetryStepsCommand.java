@@ -61,7 +61,7 @@ final class RetryStepsCommand implements Callable<Integer> {
       names = "--rate",
       paramLabel = "N/TIME",
       converter = PutQueueCommand.RateArgument.class,
-      description = "Retries per period, evenly spaced (default: 1/1s); 0/1s for unlimited.")
+      description = "Retries per period, evenly spaced (default: 1/1s), or unlimited.")
   private Rate rate = new Rate(1, Duration.ofSeconds(1));
 
   @Option(names = "--dry-run", description = "Only count the runs, and show the duration.")
@@ -84,7 +84,7 @@ final class RetryStepsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     int colon = group.lastIndexOf(": ");
-    if (colon < 1 || rate.count() < 0) {
+    if (colon < 1) {
       throw new UsageException(
           "expected for example --failing 'charge: java.io.IOException' --rate 2/1s");
     }

@@ -3,13 +3,20 @@ package io.raftoral.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.examples.samples.Purchase;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.MemoryLedger;
 import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.StartOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -162,6 +169,42 @@ class QueueCommandsTest {
                 .path("status")
                 .stringValue("")
                 .equals("TERMINATED"));
+  }
+
+  @Test
+  void aLimitOfZeroIsRefusedAndUnlimitedRemovesALimit() {
+    run("queue", "put", "zero", "--running=1", "--running-per-key=1", "--rate=1/1s");
+    for (String zero : List.of("--running=0", "--running-per-key=00", "--rate=0/1s")) {
+      assertFails(ExitCode.USAGE, "pause the queue", "queue", "put", "zero", zero);
+    }
+    assertFails(ExitCode.USAGE, "or unlimited", "workflow", "resume-type", "counter", "--rate=0/1s");
+    run("queue", "put", "zero", "--running=unlimited", "--running-per-key=unlimited", "--rate=unlimited");
+    assertThat(node.client().queues().describe("zero").limits()).isEqualTo(QueueLimits.NONE);
+  }
+
+  @Test
+  void aPreviewedPurgeKeepsLaterRunsAndDescribeShowsEveryPage() {
+    run("queue", "put", "long");
+    run("queue", "pause", "long");
+    RaftoralClient queued = node.client().with(StartOptions.DEFAULT.withQueue(QueueEntry.in("long")));
+    var input = new Purchase.Request("pen", 1, 1);
+    for (int i = 0; i < 101; i++) {
+      var _ = queued.start(Purchase.type(), "long-" + i, input);
+    }
+    String cursor = json("queue", "describe", "long").at("/waits/99/cursor").stringValue();
+    assertThat(run("queue", "describe", "long")).contains("100 of 101 are shown", "--after=" + cursor);
+    assertThat(run("queue", "describe", "long", "--after=" + cursor))
+        .contains("long-100, since")
+        .doesNotContain("long-99", "are shown");
+
+    JsonNode preview = json("queue", "purge", "long", "--dry-run");
+    var _ = queued.start(Purchase.type(), "long-late", input);
+    run("queue", "purge", "long", "--preview=" + preview.path("preview").stringValue());
+
+    assertThat(preview.path("total").intValue()).isEqualTo(101);
+    assertThat(node.client().queues().describe("long").waits())
+        .map(QueueWait::workflowId)
+        .containsExactly("long-late");
   }
 
   @Test

@@ -9,5 +9,8 @@ import java.time.Instant;
  * @param effect the name of the side effect; empty if the run itself holds the permit
  * @param key the concurrency key; empty for none
  * @param since when the run or side effect started
+ * @param cursor continues the list in {@link Queues#describe(String, String)}; empty if a node
+ *     before 0.11.0 has responded
  */
-public record QueuePlace(String workflowId, long run, String effect, String key, Instant since) {}
+public record QueuePlace(
+    String workflowId, long run, String effect, String key, Instant since, String cursor) {}

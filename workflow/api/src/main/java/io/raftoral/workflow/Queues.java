@@ -83,6 +83,14 @@ public interface Queues {
    */
   QueueDescription describe(String name);
 
+  /**
+   * Describes a queue with the next page of its permit holders or of its waiting entries.
+   *
+   * @param after the {@linkplain QueueWait#cursor cursor} of an entry, whose list continues after it
+   *     even if it has left the queue; empty for the first pages
+   */
+  QueueDescription describe(String name, String after);
+
   /** Lists all queues, ordered by name. */
   List<QueueDescription> list();
 }

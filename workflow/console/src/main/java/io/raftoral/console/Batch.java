@@ -294,7 +294,8 @@ final class Batch {
    * The progress or preview of a batch.
    *
    * @param left the number of runs that resuming it would process
-   * @param leftOut the workflows that were excluded because only their earlier runs matched
+   * @param leftOut the workflows that were excluded because only their earlier runs matched, or
+   *     because they stopped matching after the preview
    */
   record BatchView(
       @Nullable String batch,

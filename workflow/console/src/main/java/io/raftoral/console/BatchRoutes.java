@@ -3,6 +3,7 @@ package io.raftoral.console;
 import io.raftoral.console.Batch.BatchView;
 import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.Batch.BatchView.State;
+import io.raftoral.console.BatchPreviews.Preview;
 import io.raftoral.console.BatchTask.BatchAction;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
@@ -14,11 +15,11 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
-import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.internal.access.Permission;
 import io.raftoral.workflow.internal.support.ShellWords;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -27,9 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -87,6 +86,9 @@ final class BatchRoutes {
       throw ProblemException.badRequest(
           "the body needs \"action\", and either \"ids\" or \"filter\"");
     }
+    if (start.asOf() == null && call.body(JsonNode.class).path("asOf").isString()) {
+      throw ProblemException.badRequest("\"asOf\" is empty: send that of a dry run, or omit it");
+    }
     Double rate = start.ratePerSecond();
     if (rate != null && !(rate >= MIN_RATE_PER_SECOND && Double.isFinite(rate))) {
       throw ProblemException.badRequest(
@@ -113,7 +115,9 @@ final class BatchRoutes {
                 + (rate == null ? "" : "# Unlike the batch, this command has no rate limit.\n")
                 + command(task, start, task.command());
     String user = call.caller().user();
-    Instant asOf = start.asOf() == null ? Instant.now() : start.asOf();
+    // In whole milliseconds, so that it survives a client's date type.
+    Instant asOf =
+        start.asOf() == null ? Instant.now().truncatedTo(ChronoUnit.MILLIS).plusMillis(1) : start.asOf();
     if (call.dryRun()) {
       Targets targets = targets(start, asOf);
       int total = targets.workflows().size();
@@ -128,7 +132,7 @@ final class BatchRoutes {
               0,
               total,
               targets.leftOut(),
-              asOf,
+              remember(start, asOf, targets),
               null,
               null,
               user,
@@ -268,7 +272,7 @@ final class BatchRoutes {
    * @param runs each workflow's target run; null if unknown
    * @param found the search results; empty if the workflows were selected by ID
    * @param leftOut the workflows that were excluded because their matching runs have been
-   *     superseded
+   *     superseded, or because they no longer match as they did in the preview
    */
   private record Targets(
       List<String> workflows,
@@ -308,13 +312,16 @@ final class BatchRoutes {
       return targetsByIds(start.ids(), start.runs());
     }
     Filters filter = Objects.requireNonNull(start.filter());
+    Preview preview = start.asOf() == null ? null : previews.find(filter, asOf);
     Map<String, RunSummary> found = new LinkedHashMap<>();
     Map<String, Long> runs = new HashMap<>();
     Set<String> supersededIds = new HashSet<>();
     forEachMatch(
         startedBefore(filter, asOf),
-        RunRoutes::requireComplete,
         run -> {
+          if (preview != null && !preview.includes(run.run())) {
+            return;
+          }
           if (run.successor() == 0) {
             found.put(run.workflowId(), run);
             runs.put(run.workflowId(), run.run());
@@ -324,24 +331,23 @@ final class BatchRoutes {
             supersededIds.add(run.workflowId());
           }
         });
-    if (filter.needsOpenRun() && start.asOf() == null) {
-      previews.add(filter, asOf, runs.values());
-    } else if (filter.mayMatchOpenRuns()) {
-      LongPredicate previewed = previews.mayInclude(filter, asOf);
-      // These runs were open at the preview, but may no longer match.
-      forEachMatch(
-          startedBefore(filter.withNewest(false), asOf)
-              .withStatuses(Set.of(RunStatus.CONTINUED_AS_NEW))
-              .withEnded(asOf, null),
-          RunRoutes::requireIndexBuilt,
-          run -> {
-            if (previewed.test(run.run())) {
-              supersededIds.add(run.workflowId());
-            }
-          });
-    }
     supersededIds.removeAll(found.keySet());
-    return new Targets(List.copyOf(found.keySet()), runs, found, supersededIds.size());
+    int leftOut = preview == null ? supersededIds.size() : preview.leftOut(found.size());
+    return new Targets(List.copyOf(found.keySet()), runs, found, leftOut);
+  }
+
+  /** Stores the runs that a dry run has counted, and returns the time that identifies them. */
+  private Instant remember(Start start, Instant asOf, Targets targets) {
+    Filters filter = start.filter();
+    if (filter == null) {
+      return asOf;
+    }
+    var preview = new Preview(Objects.requireNonNull(targets.runs()).values(), targets.leftOut());
+    if (start.asOf() == null) {
+      return previews.add(filter, asOf, preview);
+    }
+    previews.narrow(filter, asOf, preview);
+    return asOf;
   }
 
   private static void checkSize(Map<String, Long> runs) {
@@ -361,10 +367,9 @@ final class BatchRoutes {
                 filter.startedFrom(), before == null || asOf.isBefore(before) ? asOf : before));
   }
 
-  private void forEachMatch(
-      RunSearch search, BiConsumer<RunSearch, RunMatches> check, Consumer<RunSummary> action) {
+  private void forEachMatch(RunSearch search, Consumer<RunSummary> action) {
     for (RunMatches page = client.search(search); ; page = client.search(search.after(page))) {
-      check.accept(search, page);
+      RunRoutes.requireComplete(search, page);
       page.matches().forEach(match -> action.accept(match.run()));
       if (page.nextPageToken().isEmpty()) {
         return;
@@ -391,7 +396,7 @@ final class BatchRoutes {
     if (start.ids() == null) {
       String list =
           Objects.requireNonNull(start.filter())
-              .withNewest(true)
+              .withNewest()
               .options(Shell.command("workflow list"))
               .about();
       // Approximates the batch's order with the data in a listing.

@@ -180,22 +180,8 @@ record Filters(
         : null;
   }
 
-  boolean mayMatchOpenRuns() {
-    return (status == null || status.isEmpty() || status.contains(RunStatus.RUNNING))
-        && endedFrom == null
-        && endedBefore == null;
-  }
-
-  /** Whether a condition cannot be checked after a run has ended. */
-  boolean needsOpenRun() {
-    return stuckSeconds != null || changed != null || unchanged != null;
-  }
-
-  /**
-   * Returns a copy that matches only the latest run of each workflow, or else one without the
-   * conditions that no earlier run can meet.
-   */
-  Filters withNewest(boolean onlyNewest) {
+  /** Returns a copy that matches only the latest run of each workflow. */
+  Filters withNewest() {
     return new Filters(
         type,
         status,
@@ -207,13 +193,13 @@ record Filters(
         endedFrom,
         endedBefore,
         parent,
-        onlyNewest ? stuckSeconds : null,
+        stuckSeconds,
         diverged,
-        onlyNewest,
+        true,
         where,
         release,
-        onlyNewest ? changed : null,
-        onlyNewest ? unchanged : null);
+        changed,
+        unchanged);
   }
 
   private List<String> conditions() {

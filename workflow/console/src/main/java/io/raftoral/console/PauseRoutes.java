@@ -3,6 +3,7 @@ package io.raftoral.console;
 import io.raftoral.console.ActionRoutes.DoneView;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
+import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.workflow.PausedType;
@@ -55,6 +56,10 @@ final class PauseRoutes {
   /** The rate at which the held steps start; unlimited by default. */
   private record Rate(@Nullable Integer rate, @Nullable Long periodMs) {
     QueueLimits limits() {
+      if (rate != null && rate == 0) {
+        throw ProblemException.badRequest(
+            "rate must be at least 1. To start no step, leave the type paused. For no limit, omit rate");
+      }
       return QueueLimits.NONE.withRate(
           Objects.requireNonNullElse(rate, 0),
           Duration.ofMillis(Objects.requireNonNullElse(periodMs, 1_000L)));

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.ActionRoutes.DoneView;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
+import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.workflow.QueueDescription;
@@ -12,10 +13,13 @@ import io.raftoral.workflow.QueuePlace;
 import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.internal.client.QueuePurge;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The routes for queues. */
@@ -38,28 +42,57 @@ final class QueueRoutes {
                             .toList()))),
         Route.get(
             "/queues/{queue}",
-            call -> Json.ok(QueueView.of(client.queues().describe(call.path("queue")), true))),
+            call -> Json.ok(QueueView.of(describe(call), true)),
+            "after"),
         Route.post("/queues/{queue}", this::put).withMethod("PUT").with("revision"),
-        change("", "delete", (queues, name, _) -> queues.delete(name)).withMethod("DELETE"),
-        change("/pause", "pause", (queues, name, _) -> queues.pause(name)),
-        change("/resume", "resume", (queues, name, _) -> queues.resume(name)),
-        change("/drain", "drain", (queues, name, _) -> queues.drain(name)),
-        change(
-            "/purge", "purge", (queues, name, call) -> queues.purge(name, call.idempotencyKey())));
+        change("", "delete", Queues::delete).withMethod("DELETE"),
+        change("/pause", "pause", Queues::pause),
+        change("/resume", "resume", Queues::resume),
+        change("/drain", "drain", Queues::drain),
+        Route.post("/queues/{queue}/purge", this::purge).with("revision").with("preview"));
   }
 
-  /** An operator action on a queue. */
-  private interface Change {
-    void make(Queues queues, String name, Call call);
+  private QueueDescription describe(Call call) {
+    return client
+        .queues()
+        .describe(call.path("queue"), Objects.requireNonNullElse(call.text("after"), ""));
   }
 
-  private Route change(String path, String subcommand, Change change) {
+  private record PurgePreview(boolean done, String command, long total, String preview) {}
+
+  private HttpAnswer purge(Call call) {
+    String name = call.path("queue");
+    // An empty token, as from an unset variable, must not mean "purge everything".
+    String token = call.has("preview") ? Objects.requireNonNullElse(call.text("preview"), "") : null;
+    QueuePurge purge = new QueuePurge(client.actingFor(call.caller().user()), name);
+    if (token != null && (call.dryRun() || call.text("revision") != null)) {
+      throw ProblemException.badRequest(
+          "preview confirms a dry run, and includes the revision: omit dryRun and revision");
+    }
+    if (call.dryRun()) {
+      QueuePurge.Preview preview = purge.preview();
+      return Json.ok(
+          new PurgePreview(false, purgeCommand(name, preview.token()), preview.total(), preview.token()));
+    }
+    if (token != null) {
+      purge.confirm(token, call.idempotencyKey());
+      return Json.ok(new DoneView(true, purgeCommand(name, token)));
+    }
+    queues(call).purge(name, call.idempotencyKey());
+    return Json.ok(new DoneView(true, Shell.withRevision("queue purge", call).about(name)));
+  }
+
+  private static String purgeCommand(String name, String token) {
+    return Shell.command("queue purge").option("preview", token).about(name);
+  }
+
+  private Route change(String path, String subcommand, BiConsumer<Queues, String> change) {
     return Route.post(
             "/queues/{queue}" + path,
             call -> {
               String name = call.path("queue");
               if (!call.dryRun()) {
-                change.make(queues(call), name, call);
+                change.accept(queues(call), name);
               }
               return Json.ok(
                   new DoneView(
@@ -102,21 +135,44 @@ final class QueueRoutes {
 
   private HttpAnswer put(Call call) {
     String name = call.path("queue");
-    QueueLimits limits = call.body(Limits.class).limits();
+    Limits given = call.body(Limits.class);
+    QueueLimits limits = given.limits();
+    requireNoNewZero(name, "running", given.running(), QueueLimits::running);
+    requireNoNewZero(name, "runningPerKey", given.runningPerKey(), QueueLimits::runningPerKey);
+    requireNoNewZero(name, "rate", given.rate(), QueueLimits::rate);
     if (!call.dryRun()) {
       queues(call).put(name, limits);
     }
     String command =
         Shell.withRevision("queue put", call)
-            .option("running", String.valueOf(limits.running()))
-            .option("running-per-key", String.valueOf(limits.runningPerKey()))
-            .option("rate", limits.rate() + "/" + limits.period().toMillis() + "ms")
+            .option("running", orUnlimited(limits.running(), ""))
+            .option("running-per-key", orUnlimited(limits.runningPerKey(), ""))
+            .option("rate", orUnlimited(limits.rate(), "/" + limits.period().toMillis() + "ms"))
             .option("burst", String.valueOf(limits.burst()))
             .option("waiting", String.valueOf(limits.waiting()))
             .option("kept-for", limits.keptFor().toMillis() + "ms")
             .option("long-sleep", limits.longSleep().toMillis() + "ms")
             .about(name);
     return Json.ok(new DoneView(!call.dryRun(), command));
+  }
+
+  /**
+   * Refuses a limit of 0, which reads as "none may run" but is stored for "unlimited". A client may
+   * still send back the 0 that it has read.
+   */
+  private void requireNoNewZero(
+      String name, String field, @Nullable Integer given, ToIntFunction<QueueLimits> limit) {
+    if (given != null
+        && given == 0
+        && client.queues().list().stream()
+            .noneMatch(queue -> queue.name().equals(name) && limit.applyAsInt(queue.limits()) == 0)) {
+      throw ProblemException.badRequest(
+          field + " must be at least 1. To stop dispatching, pause the queue. For no limit, omit " + field);
+    }
+  }
+
+  private static String orUnlimited(int limit, String unit) {
+    return limit == 0 ? "unlimited" : limit + unit;
   }
 
   record QueueView(
@@ -148,16 +204,16 @@ final class QueueRoutes {
         long longSleepMs) {}
 
     /** A permit holder. */
-    record PlaceView(String workflow, long run, String effect, String key, Instant since) {
+    record PlaceView(String workflow, long run, String effect, String key, Instant since, String cursor) {
       static PlaceView of(QueuePlace place) {
         return new PlaceView(
-            place.workflowId(), place.run(), place.effect(), place.key(), place.since());
+            place.workflowId(), place.run(), place.effect(), place.key(), place.since(), place.cursor());
       }
     }
 
     /** A run or side effect that waits for a permit. */
     record WaitView(
-        String workflow, long run, String effect, String key, int priority, Instant since) {
+        String workflow, long run, String effect, String key, int priority, Instant since, String cursor) {
       static WaitView of(QueueWait wait) {
         return new WaitView(
             wait.workflowId(),
@@ -165,7 +221,8 @@ final class QueueRoutes {
             wait.effect(),
             wait.key(),
             wait.priority(),
-            wait.since());
+            wait.since(),
+            wait.cursor());
       }
     }
 

@@ -184,7 +184,7 @@ final class RunRoutes {
     }
   }
 
-  static void requireIndexBuilt(RunSearch search, RunMatches page) {
+  private static void requireIndexBuilt(RunSearch search, RunMatches page) {
     // A search by due time does not use the index.
     if (search.dueBefore() == null && !RunsView.IndexView.of(page.index()).ready()) {
       throw new ProblemException(

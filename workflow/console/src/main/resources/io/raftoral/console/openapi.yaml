@@ -207,7 +207,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                rate: {type: integer, minimum: 0, default: 0, description: "How many held steps start per period; 0 for unlimited. Steps that become due later are not limited"}
+                rate: {type: integer, minimum: 1, description: "How many held steps start per period; unlimited by default. Steps that become due later are not limited"}
                 periodMs: {type: integer, format: int64, minimum: 1, default: 1000}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -751,7 +751,7 @@ paths:
       summary: Apply one action to many runs
       description: |
         Send `dryRun=true` first: `total` is the number of runs, and `asOf` is when they were counted. Send `asOf` back to
-        exclude runs that started later. Without it, `CANCEL`, `TERMINATE`, `RESTART` and `FAIL_STEP` refuse an empty string
+        the same console with the same filter, to affect only the counted runs that still match. Without it, `CANCEL`, `TERMINATE`, `RESTART` and `FAIL_STEP` refuse an empty string
         as any condition except `release`. Only the newest run of a workflow ID is affected, and the action is rejected if another run
         replaces it in the meantime. A batch has at most 100,000 runs, and two batches can run concurrently.
       parameters:
@@ -959,6 +959,8 @@ paths:
       tags: [queues]
       operationId: getQueue
       summary: Get a queue with up to 100 permit holders and 100 waiters
+      parameters:
+        - {name: after, in: query, description: "The `cursor` of a permit holder or waiter, after which its list continues", schema: {type: string}}
       responses:
         "200":
           description: Its committed state
@@ -1023,7 +1025,10 @@ paths:
       tags: [queues]
       operationId: purgeQueue
       summary: Terminate all queued runs
+      description: |
+        A dry run returns `total` and `preview`. With more than 10,000 entries, it requires that the queue is draining.
       parameters:
+        - {name: preview, in: query, description: "From a dry run: terminates only the counted runs that are still queued. It replaces `revision`", schema: {type: string}}
         - {$ref: "#/components/parameters/dryRun"}
         - {$ref: "#/components/parameters/queueRevision"}
         - {$ref: "#/components/parameters/idempotencyKey"}
@@ -1375,6 +1380,7 @@ components:
         | 404 | `NOT_FOUND`, `UNKNOWN_WORKFLOW`, `UNKNOWN_TYPE` |
         | 405, 406, 413, 415 | `BAD_REQUEST` |
         | 409 | `ID_IN_USE`, `RUN_ENDED` |
+        | 409 | `UNKNOWN_PREVIEW`: this console has no dry run with that `asOf` and filter; send a new one |
         | 409 | `DUPLICATE_RESULT`: the execution already has a result, and this one was ignored |
         | 410 | `EXECUTION_GONE`: the execution has ended; stop the task |
         | 410 | `STOP_REQUESTED`: the lease was renewed; stop the task, keep sending heartbeats, and then send its result or failure |
@@ -2104,6 +2110,8 @@ components:
       required: [done, command]
       properties:
         done: {type: boolean, description: "False for a dry run"}
+        total: {type: integer, format: int64, description: "For the dry run of a purge: the number of queued runs"}
+        preview: {type: string, description: "For the dry run of a purge: identifies those runs"}
         answer: {description: "The result of an update-with-start"}
         command: {type: string, description: "The equivalent `raftoral` command, for a POSIX shell"}
         keyWarning: {type: string, description: "For `retry-step`: which ancestor has continued after the failure, and may repeat the step with a new operation key"}
@@ -2202,7 +2210,7 @@ components:
           maxItems: 10000
           items: {type: integer, format: int64, minimum: 1}
         filter: {$ref: "#/components/schemas/BatchFilter"}
-        asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
+        asOf: {type: string, format: date-time, description: "From a dry run with this `filter`: limits the batch to the runs that it counted. A further dry run with it can only remove runs"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
         onlyIfSafe: {type: boolean, description: "Has no effect: `RESTART` without a position always refuses runs that have no clearly safe point"}
@@ -2224,7 +2232,7 @@ components:
         refused: {type: integer, description: "Runs for which the action was not applied"}
         unknown: {type: integer, description: "Runs for which the request timed out"}
         left: {type: integer, description: "The number of runs that resuming the batch would process"}
-        leftOut: {type: integer, description: "Workflows that were skipped because only an earlier run matches, which has since been restarted, continued as new or replaced"}
+        leftOut: {type: integer, description: "Workflows that were skipped because only an earlier run matches, which has since been restarted, continued as new or replaced; or because they stopped matching after the dry run"}
         ratePerSecond: {type: number, description: "Absent if the batch has no rate limit"}
         asOf: {type: string, format: date-time}
         startedAt: {type: [string, "null"], format: date-time}
@@ -2372,11 +2380,11 @@ components:
 
     QueueLimits:
       type: object
-      description: 0 means unlimited
+      description: Omit `running`, `runningPerKey` or `rate` for no limit. Responses then have 0, which a request may only send back unchanged
       properties:
-        running: {type: integer, minimum: 0, default: 0, description: "The concurrency limit"}
-        runningPerKey: {type: integer, minimum: 0, default: 0}
-        rate: {type: integer, minimum: 0, maximum: 1000000, default: 0, description: "The maximum number of starts per period"}
+        running: {type: integer, minimum: 0, description: "The concurrency limit"}
+        runningPerKey: {type: integer, minimum: 0}
+        rate: {type: integer, minimum: 0, maximum: 1000000, description: "The maximum number of starts per period"}
         periodMs: {type: integer, format: int64, minimum: 1, maximum: 86400000, default: 1000}
         burst: {type: integer, minimum: 1, maximum: 1000000, description: "How many may start at once after an idle period. Defaults to 1 plus the whole number of starts that the rate allows in 50 ms"}
         waiting: {type: integer, format: int64, minimum: 1, default: 1000000}
@@ -2403,8 +2411,9 @@ components:
 
     QueuePlace:
       type: object
-      required: [workflow, run, effect, key, since]
+      required: [workflow, run, effect, key, since, cursor]
       properties:
+        cursor: {type: string, description: "For `after`; empty if a node before 0.11.0 has responded"}
         workflow: {type: string}
         run: {type: integer, format: int64}
         effect: {type: string, description: "The side effect that holds the permit; empty if the run itself holds it"}
@@ -2413,8 +2422,9 @@ components:
 
     QueueWait:
       type: object
-      required: [workflow, run, effect, key, priority, since]
+      required: [workflow, run, effect, key, priority, since, cursor]
       properties:
+        cursor: {type: string, description: "For `after`; empty if a node before 0.11.0 has responded"}
         workflow: {type: string}
         run: {type: integer, format: int64}
         effect: {type: string, description: "The side effect that waits; empty if the run itself waits"}

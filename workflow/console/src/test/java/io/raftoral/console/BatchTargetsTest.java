@@ -58,13 +58,27 @@ class BatchTargetsTest {
             return context.continueAsNew(context.receive("next", String.class));
           });
 
+  /** Sets its stage to the value of each signal, within one run. */
+  private static final WorkflowType<String, String> STAGED =
+      WorkflowType.<String, String>of(
+          "staged",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> {
+            var stage = context.replicated("stage", String.class, "");
+            while (true) {
+              stage.set(context.receive("stage", String.class));
+            }
+          });
+
   private static TestConsole console;
 
   private final String prefix = UUID.randomUUID() + "-";
 
   @BeforeAll
   static void open(@TempDir Path directory) {
-    console = TestConsole.open(directory, List.of(ORDER, MARKED));
+    console = TestConsole.open(directory, List.of(ORDER, MARKED, STAGED));
     await().atMost(PATIENCE).until(() -> console.client().search(RunSearch.ALL).index().complete());
   }
 
@@ -166,11 +180,60 @@ class BatchTargetsTest {
         .map(count -> batch.get(count).asInt())
         .containsExactly(1, 1);
     for (String condition : List.of("\"stuckSeconds\": 60", "\"unchanged\": \"v2\"")) {
-      assertThat(execute(body.formatted(condition, asOf)).get("leftOut").asInt())
-          .as("either may have matched in another console's preview")
-          .isEqualTo(2);
+      assertThat(console.post("/batches", body.formatted(condition, asOf)).status())
+          .as("the preview had another filter")
+          .isEqualTo(409);
       assertThat(execute(body.formatted(condition, null)).get("leftOut").asInt()).isZero();
     }
+  }
+
+  private void setStage(String name, String stage) {
+    console.client().handle(prefix + name).signal("stage", stage);
+    String query = "/runs?where=stage%3D" + stage + "&idPrefix=" + prefix + name;
+    await().atMost(PATIENCE).until(() -> !console.get(query).json().get("runs").isEmpty());
+  }
+
+  /** Each run's name says whether it matches at the preview, a second dry run and the start. */
+  @Test
+  void aBatchAffectsOnlyTheRunsThatEveryDryRunCountedAndThatStillMatch() {
+    List<String> names = List.of("nnn", "nny", "nyn", "nyy", "ynn", "yny", "yyn", "yyy");
+    names.forEach(name -> console.client().start(STAGED, prefix + name, ""));
+    String body =
+        "{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"%s\", \"where\": [\"stage=y\"]}, \"asOf\": %s}";
+    names.forEach(name -> setStage(name, name.substring(0, 1)));
+    JsonNode preview = console.post("/batches?dryRun=true", body.formatted(prefix, null)).json();
+    String confirmed = body.formatted(prefix, preview.get("asOf"));
+    names.forEach(name -> setStage(name, name.substring(1, 2)));
+    JsonNode second = console.post("/batches?dryRun=true", confirmed).json();
+    names.forEach(name -> setStage(name, name.substring(2, 3)));
+    // A colleague's preview of the same filter does not replace this one.
+    JsonNode other = console.post("/batches?dryRun=true", body.formatted(prefix, null)).json();
+
+    JsonNode batch = execute(confirmed);
+
+    assertThat(List.of(preview, second, other, batch))
+        .map(each -> each.get("total").asInt() + " without " + each.get("leftOut").asInt())
+        .containsExactly("4 without 0", "2 without 2", "4 without 0", "1 without 3");
+    assertThat(names)
+        .filteredOn(name -> status(name) == RunStatus.TERMINATED)
+        .containsExactly("yyy");
+  }
+
+  @Test
+  void aBatchIsRefusedIfItsPreviewIsUnknownOrEmpty() {
+    start("a");
+    String body = "{\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"%s\"}, \"asOf\": %s}";
+    JsonNode asOf =
+        console.post("/batches?dryRun=true", body.formatted(prefix, null)).json().get("asOf");
+    TestConsole restarted = TestConsole.beside(console.node, console.client());
+    try (var _ = restarted.console) {
+      for (String path : List.of("/batches", "/batches?dryRun=true")) {
+        assertThat(restarted.post(path, body.formatted(prefix, asOf)).json().get("code").asString())
+            .isEqualTo("UNKNOWN_PREVIEW");
+      }
+    }
+    assertThat(console.post("/batches", body.formatted(prefix, "\"\"")).status()).isEqualTo(400);
+    assertThat(status("a")).isEqualTo(RunStatus.RUNNING);
   }
 
   @ParameterizedTest

@@ -999,7 +999,7 @@ class HttpApiTest {
                 .get("command")
                 .asString())
         .isEqualTo(
-            "raftoral queue put --running=5 --running-per-key=0 --rate=200/1000ms --burst=11 --waiting=1000000 --kept-for=40000ms --long-sleep=0ms 'mail out'");
+            "raftoral queue put --running=5 --running-per-key=unlimited --rate=200/1000ms --burst=11 --waiting=1000000 --kept-for=40000ms --long-sleep=0ms 'mail out'");
     assertThat(console.send("PUT", queue, "{\"running\": 5, \"runningPerKey\": 1}").status())
         .isEqualTo(200);
     assertThat(console.get(queue).json().at("/limits/running").asInt()).isEqualTo(5);

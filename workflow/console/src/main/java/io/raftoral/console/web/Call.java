@@ -66,6 +66,11 @@ public final class Call {
     return values.getFirst().isEmpty() ? null : values.getFirst();
   }
 
+  /** Whether a parameter is given, even if it is empty. */
+  public boolean has(String name) {
+    return query.containsKey(name);
+  }
+
   /** All values of a parameter that may be repeated. */
   public List<String> texts(String name, int most) {
     List<String> values = query.getOrDefault(name, List.of());

@@ -3,6 +3,7 @@ package io.raftoral.workflow.internal.client;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Request.ChangeQueue.Kind;
@@ -84,16 +85,35 @@ final class ProtocolQueues implements Queues {
 
   @Override
   public QueueDescription describe(String name) {
-    return fetchDescriptions(name).getFirst();
+    return describe(name, "");
+  }
+
+  @Override
+  public QueueDescription describe(String name, String after) {
+    QueueDescription queue = fetchDescriptions(name, after).getFirst();
+    if (!after.isEmpty()) {
+      queue.places().forEach(permit -> requireCursor(permit.cursor()));
+      queue.waits().forEach(wait -> requireCursor(wait.cursor()));
+    }
+    return queue;
+  }
+
+  /** An older node sends no cursors, and responds to every request with the first page. */
+  static void requireCursor(String cursor) {
+    if (cursor.isEmpty()) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "a node of an older release cannot list all entries of a queue: upgrade it to 0.11.0");
+    }
   }
 
   @Override
   public List<QueueDescription> list() {
-    return fetchDescriptions("");
+    return fetchDescriptions("", "");
   }
 
-  private List<QueueDescription> fetchDescriptions(String name) {
-    return ProtocolClient.expected(Answer.Queues.class, sender.apply(new Request.AskQueues(name)))
+  private List<QueueDescription> fetchDescriptions(String name, String after) {
+    return ProtocolClient.expected(Answer.Queues.class, sender.apply(new Request.AskQueues(name, after)))
         .queues();
   }
 }

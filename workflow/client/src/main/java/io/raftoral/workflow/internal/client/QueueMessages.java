@@ -53,6 +53,7 @@ final class QueueMessages {
                 .setRun(permit.run())
                 .setEffect(permit.effect())
                 .setKey(permit.key())
+                .setCursor(permit.cursor())
                 .setSinceMs(permit.since().toEpochMilli()));
       }
       for (QueueWait wait : queue.waits()) {
@@ -62,6 +63,7 @@ final class QueueMessages {
                 .setRun(wait.run())
                 .setEffect(wait.effect())
                 .setKey(wait.key())
+                .setCursor(wait.cursor())
                 .setPriority(wait.priority())
                 .setSinceMs(wait.since().toEpochMilli()));
       }
@@ -92,7 +94,8 @@ final class QueueMessages {
                           permit.getRun(),
                           permit.getEffect(),
                           permit.getKey(),
-                          Instant.ofEpochMilli(permit.getSinceMs())))
+                          Instant.ofEpochMilli(permit.getSinceMs()),
+                          permit.getCursor()))
                   .toList(),
               queue.getWaitsList().stream()
                   .map(wait ->
@@ -102,7 +105,8 @@ final class QueueMessages {
                           wait.getEffect(),
                           wait.getKey(),
                           wait.getPriority(),
-                          Instant.ofEpochMilli(wait.getSinceMs())))
+                          Instant.ofEpochMilli(wait.getSinceMs()),
+                          wait.getCursor()))
                   .toList(),
               queue.getRevision()));
     }

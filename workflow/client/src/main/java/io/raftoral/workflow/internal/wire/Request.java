@@ -762,8 +762,17 @@ public sealed interface Request {
     }
   }
 
-  /** Reads a queue, all queues if the name is empty, or {@link PauseQueues#ALL}. */
-  record AskQueues(String name) implements Read {}
+  /**
+   * Reads a queue, all queues if the name is empty, or {@link PauseQueues#ALL}.
+   *
+   * @param after the cursor of the entry after which its list continues; empty for the start
+   */
+  record AskQueues(String name, String after) implements Read {
+    /** Reads the first entries. */
+    public AskQueues(String name) {
+      this(name, "");
+    }
+  }
 
   /** Reads the state of the recovery, and a page of the held IDs that follow {@code afterId}. */
   record AskRecovery(String afterId) implements Read {

@@ -27,6 +27,7 @@ import io.raftoral.workflow.internal.engine.index.RunIndex;
 import io.raftoral.workflow.internal.engine.lifecycle.Runs;
 import io.raftoral.workflow.internal.engine.request.RequestErrors;
 import io.raftoral.workflow.internal.engine.request.StrictJson;
+import io.raftoral.workflow.internal.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.internal.engine.state.model.Announcement;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.ChildPolicy;
@@ -152,7 +153,7 @@ public final class EngineViews {
       }
       case Request.ListRuns list -> new Answer.Listed(list(list.filter()));
       case Request.AskSchedules ask -> schedules(ask);
-      case Request.AskQueues ask -> queues(ask.name());
+      case Request.AskQueues ask -> queues(ask.name(), ask.after());
       case Request.AskInbox ask -> InboxPages.read(reader, ask);
       case Request.AskRecovery ask ->
           new Answer.RecoveryPage(
@@ -209,14 +210,18 @@ public final class EngineViews {
         .reduce(0, Math::max);
   }
 
-  private Answer queues(String name) {
+  private Answer queues(String name, String after) {
     if (name.isEmpty()) {
       return new Answer.Queues(queues());
     }
     if (name.equals(PauseQueues.ALL)) {
       return new Answer.Queues(reader.pausedTypes(clock.nowMs()));
     }
-    QueueDescription found = reader.queue(name, clock.nowMs());
+    if (!QueueKeys.isCursor(after)) {
+      return new Answer.Refused(
+          Refusal.BAD_REQUEST, "the cursor is not valid: use that of a permit holder or waiting entry");
+    }
+    QueueDescription found = reader.queue(name, after, clock.nowMs());
     return found == null
         ? new Answer.Refused(
             Refusal.UNKNOWN_WORKFLOW, String.valueOf(RequestErrors.unknownQueue(name).getMessage()))

@@ -4,6 +4,9 @@ import io.raftoral.workflow.internal.engine.state.codec.KeyLayout.Range;
 import io.raftoral.workflow.internal.wire.Holder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /**
  * The layout of one queue's keys in the state store, below the queue's prefix; see {@link
@@ -43,6 +46,9 @@ public final class QueueKeys {
 
   /** The length of a reference to a waiting run. */
   public static final int RUN_REF_BYTES = Long.BYTES + Short.BYTES;
+
+  /** The end of the key of a ticket, of a run's permit or of a side effect's permit. */
+  private static final Pattern CURSOR = Pattern.compile("|0[15][0-9a-f]{16}|06[0-9a-f]{48}");
 
   private final byte[] prefix;
 
@@ -143,6 +149,25 @@ public final class QueueKeys {
   /** Returns the range of all permits: those of runs, then those of side effects. */
   public Range permits() {
     return new Range(permit(0), newKey(DEDUPLICATION, 0).array());
+  }
+
+  /** Returns the cursor by which clients continue a list after the record with this key. */
+  public String cursor(byte[] key) {
+    return HexFormat.of().formatHex(key, prefix.length, key.length);
+  }
+
+  /** Whether a string is empty or has the form of a cursor. */
+  public static boolean isCursor(String text) {
+    return CURSOR.matcher(text).matches();
+  }
+
+  /** Returns the part of a range from a cursor on; all of it if the cursor is not in it. */
+  public Range from(String cursor, Range range) {
+    byte[] end = HexFormat.of().parseHex(cursor);
+    byte[] key = ByteBuffer.allocate(prefix.length + end.length).put(prefix).put(end).array();
+    return Arrays.compareUnsigned(key, range.from()) > 0 && Arrays.compareUnsigned(key, range.to()) < 0
+        ? new Range(key, range.to())
+        : range;
   }
 
   public byte[] deduplication(String key) {

@@ -975,30 +975,38 @@ public sealed class StateReader permits StateWriter {
    * exist.
    */
   public @Nullable QueueDescription queue(String name, long nowMs) {
+    return queue(name, "", nowMs);
+  }
+
+  /** Describes a queue with the permit holders or waiters that follow the cursor {@code after}. */
+  public @Nullable QueueDescription queue(String name, String after, long nowMs) {
     byte[] stored = get(keys.queue(name));
     if (stored == null) {
       return null;
     }
     List<QueuePlace> permitHolders = new ArrayList<>();
+    QueueKeys queueKeys = keys.queueKeys(name);
     scan(
-        keys.queueKeys(name).permits(),
+        queueKeys.from(after, queueKeys.permits()),
         (key, value) -> {
+          String cursor = queueKeys.cursor(key);
           WorkflowProto.QueuePlace permit =
               RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
           RunInfo run = info(permit.getRun().getSlot(), permit.getRun().getRun());
-          if (run != null) {
+          if (run != null && !cursor.equals(after)) {
             permitHolders.add(
                 new QueuePlace(
                     run.workflowId(),
                     run.run(),
                     permit.getEffect(),
                     permit.getKey(),
-                    Instant.ofEpochMilli(permit.getSinceMs())));
+                    Instant.ofEpochMilli(permit.getSinceMs()),
+                    cursor));
           }
           return permitHolders.size() < QueueDescription.MAX_PLACES;
         });
     WorkflowProto.Queue queue = RecordCodec.parse(WorkflowProto.Queue.parser(), stored);
-    return describe(queue, permitHolders, firstWaiters(queue, QueueDescription.MAX_PLACES), nowMs);
+    return describe(queue, permitHolders, waiters(queue, after, QueueDescription.MAX_PLACES), nowMs);
   }
 
   private QueueDescription describe(
@@ -1006,7 +1014,7 @@ public sealed class StateReader permits StateWriter {
       List<QueuePlace> permitHolders,
       List<QueueWait> waits,
       long nowMs) {
-    List<QueueWait> first = waits.isEmpty() ? firstWaiters(queue, 1) : waits;
+    List<QueueWait> first = waiters(queue, "", 1);
     return new QueueDescription(
         queue.hasPause() ? queue.getPause().getType() : queue.getName(),
         QueueCodec.decode(queue.getLimits()),
@@ -1024,15 +1032,17 @@ public sealed class StateReader permits StateWriter {
         RecordCodec.queueRevision(queue.getCreatedMs(), queue.getChanges()));
   }
 
-  /** Returns the first waiters of a queue, in arrival order. */
-  private List<QueueWait> firstWaiters(WorkflowProto.Queue queue, int limit) {
+  /** Returns the waiters of a queue that follow a cursor, in arrival order. */
+  private List<QueueWait> waiters(WorkflowProto.Queue queue, String after, int limit) {
     List<QueueWait> waits = new ArrayList<>();
+    QueueKeys queueKeys = keys.queueKeys(queue.getName());
     scan(
-        keys.queueKeys(queue.getName()).tickets(queue.getFirstTicket()),
+        queueKeys.from(after, queueKeys.tickets(queue.getFirstTicket())),
         (key, ref) -> {
+          String cursor = queueKeys.cursor(key);
           QueueWait wait =
-              QueueKeys.isRun(ref) ? describeWaitingRun(ref) : describeWaitingEffect(ref);
-          if (wait != null) {
+              QueueKeys.isRun(ref) ? describeWaitingRun(ref, cursor) : describeWaitingEffect(ref, cursor);
+          if (wait != null && !cursor.equals(after)) {
             waits.add(wait);
           }
           return waits.size() < limit;
@@ -1040,7 +1050,7 @@ public sealed class StateReader permits StateWriter {
     return waits;
   }
 
-  private @Nullable QueueWait describeWaitingRun(byte[] ref) {
+  private @Nullable QueueWait describeWaitingRun(byte[] ref, String cursor) {
     ByteBuffer in = ByteBuffer.wrap(ref);
     long number = in.getLong();
     RunInfo run = info(in.getShort(), number);
@@ -1055,10 +1065,11 @@ public sealed class StateReader permits StateWriter {
         "",
         entry.key(),
         entry.priority(),
-        Instant.ofEpochMilli(run.startedMs()));
+        Instant.ofEpochMilli(run.startedMs()),
+        cursor);
   }
 
-  private @Nullable QueueWait describeWaitingEffect(byte[] ref) {
+  private @Nullable QueueWait describeWaitingEffect(byte[] ref, String cursor) {
     ByteBuffer in = ByteBuffer.wrap(ref);
     byte[] stored = get(keys.permitRequest(new Holder(in.getLong(), in.getLong()), in.getLong()));
     if (stored == null) {
@@ -1075,7 +1086,8 @@ public sealed class StateReader permits StateWriter {
             request.getEffect(),
             entry.key(),
             entry.priority(),
-            Instant.ofEpochMilli(request.getSinceMs()));
+            Instant.ofEpochMilli(request.getSinceMs()),
+            cursor);
   }
 
   /**
