@@ -81,11 +81,12 @@ task('A batch affects the counted runs that still match, and none that has begun
   await open('#/runs?' + query);
   await selectAll(page, 110);
 
-  const counting = Promise.withResolvers<void>();
-  await page.route(/batches\?dryRun=true/, route => counting.promise.then(() => route.continue()));
+  let count = (): void => undefined;
+  const counting = new Promise<void>(release => (count = release));
+  await page.route(/batches\?dryRun=true/, route => counting.then(() => route.continue()));
   await page.getByRole('group', { name: 'Actions for the selected runs' }).getByRole('button', { name: 'Terminate…' }).click();
   assert.ok(await dialog.getByRole('button', { name: 'Terminate', exact: true }).isDisabled(), 'nothing is counted yet');
-  counting.resolve();
+  count();
   await dialog.getByRole('button', { name: 'Terminate 110 runs' }).waitFor();
 
   await Promise.all(late.map(id => api('POST', 'runs/' + id + '/updates/change-amount', 700)));
