@@ -211,13 +211,13 @@ task('A queue shows all of its 248 waiting entries, and refuses a limit of 0', a
   for (const label of ['Concurrency limit, cluster-wide', 'Concurrency limit per key', 'Rate limit']) {
     for (const zero of ['0', '00']) {
       await dialog.getByLabel(label).fill(zero);
-      await dialog.getByText('To stop dispatching, use Pause').waitFor();
+      await dialog.getByText('To stop, use Pause').waitFor();
       assert.ok(await dialog.getByRole('button', { name: 'Save' }).isDisabled());
     }
     await dialog.getByLabel(label).fill('1');
   }
   await dialog.getByLabel('Concurrency limit, cluster-wide').fill('0');
-  const hint = (await dialog.getByText('To stop dispatching, use Pause').boundingBox())!;
+  const hint = (await dialog.getByText('To stop, use Pause').boundingBox())!;
   assert.ok(hint.y + hint.height <= 657, 'the reason is in the window');
   await page.keyboard.press('Enter');
   assert.equal((await api<Queue>('GET', 'queues/long')).waiting, 248);

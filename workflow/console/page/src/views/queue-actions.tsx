@@ -59,7 +59,7 @@ export function QueueDialog({ queue, change, onClose }: { queue: Queue; change: 
 
 const NUMBER = /^\d{0,9}$/;
 
-const ZERO = 'A limit must be at least 1. To stop dispatching, use Pause';
+const ZERO = 'The minimum is 1. To stop, use Pause';
 
 /** The expected revision when a queue is created. */
 const NO_QUEUE = 'none';
