@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
-import { get, onUnauthenticated, setToken } from './api/client';
-import { type Connection, useConnection, useEvent } from './api/live';
+import { get, hasToken, onUnauthenticated, signIn, signOut } from './api/client';
+import { type Connection, useConnection, useEvent, useOutage } from './api/live';
 import { useLoad } from './api/load';
 import type { Batch, Cluster, Session } from './api/types';
 import { address, type Route, useRoute } from './router';
@@ -12,7 +12,7 @@ import { Consoles } from './ui/consoles';
 import { Loading, ProblemNotice } from './ui/notice';
 import { Text } from './ui/text';
 import { Time, ZoneSwitch } from './ui/time';
-import { Batches, batchTitle, BatchView } from './views/batch';
+import { Batches, batchTitle, BatchView, handled } from './views/batch';
 import { FindRun } from './views/find-run';
 import { Overview } from './views/overview';
 import { Queues, QueueView } from './views/queues';
@@ -23,20 +23,13 @@ import { Tasks } from './views/tasks';
 
 export function App(): JSX.Element {
   const session = useLoad('session', signal => get<Session>(['session'], {}, signal));
-  const [asked, setAsked] = useState(false);
-  const [tried, setTried] = useState(false);
-  useEffect(() => onUnauthenticated(() => setAsked(true)), []);
+  const [refusal, setRefusal] = useState<string | null>(null);
+  useEffect(() => onUnauthenticated(reason => setRefusal(first => first ?? reason)), []);
+  if (refusal !== null) {
+    return <TokenForm problem={refusal} />;
+  }
   if (session.data === null) {
-    return asked ? (
-      <TokenForm
-        problem={tried ? (session.problem?.message ?? '') : ''}
-        onToken={token => {
-          setToken(token);
-          setTried(true);
-          session.reload();
-        }}
-      />
-    ) : (
+    return (
       <main class="begin">
         {session.problem === null ? <Loading /> : <ProblemNotice problem={session.problem} onRetry={session.reload} />}
       </main>
@@ -49,7 +42,7 @@ export function App(): JSX.Element {
   );
 }
 
-function TokenForm({ problem, onToken }: { problem: string; onToken: (token: string) => void }): JSX.Element {
+function TokenForm({ problem }: { problem: string }): JSX.Element {
   const [token, set] = useState('');
   return (
     <main class="begin">
@@ -57,7 +50,7 @@ function TokenForm({ problem, onToken }: { problem: string; onToken: (token: str
         class="token"
         onSubmit={event => {
           event.preventDefault();
-          onToken(token.trim());
+          signIn(token.trim());
         }}
       >
         <h1>Sign in</h1>
@@ -131,11 +124,17 @@ function Shell({ session }: { session: Session }): JSX.Element {
             <Text value={session.user} max={40} />
           </span>
         )}
+        {hasToken() && (
+          <button type="button" class="quiet" onClick={signOut}>
+            Sign out
+          </button>
+        )}
         <ZoneSwitch />
         <ThemeSwitch />
         <Liveness />
       </header>
       <DisconnectedNotice session={session} />
+      <OutageNotice />
       <StreamLimitNotice />
       <div id="content" tabIndex={-1}>
         {View === undefined ? (
@@ -218,7 +217,7 @@ function RunningBatch(): JSX.Element | null {
   if (batch === null || batch.state !== 'RUNNING' || batch.batch === null) {
     return null;
   }
-  const part = (batch.done + batch.refused + batch.unknown) / Math.max(1, batch.total);
+  const part = handled(batch) / Math.max(1, batch.total);
   return (
     <a class="running-batch" href={address(['batch', batch.batch])}>
       {batchTitle(batch)}: {Math.floor(part * 100)} %
@@ -254,7 +253,14 @@ function ThemeSwitch(): JSX.Element {
   );
 }
 
-const STATES: Record<Connection, string> = { connecting: 'Connecting', live: 'Live', lost: 'Not live', full: 'Not live', paused: 'Paused' };
+const STATES: Record<Connection, string> = {
+  connecting: 'Connecting',
+  live: 'Live',
+  lost: 'Not live',
+  unavailable: 'Not live',
+  full: 'Not live',
+  paused: 'Paused',
+};
 
 function Liveness(): JSX.Element {
   const state = useConnection();
@@ -267,6 +273,16 @@ function Liveness(): JSX.Element {
 
 /** Shorter disconnections are not shown. */
 const OUTAGE_NOTICE_DELAY_MS = 1_500;
+
+/** The notice for a console that is reachable, but cannot show the cluster's current state. */
+function OutageNotice(): JSX.Element | null {
+  const outage = useOutage();
+  return outage === null ? null : (
+    <p class="notice bad lost" role="alert">
+      The data shown may be stale or incomplete: <Text value={outage} max={500} />. The page recovers automatically.
+    </p>
+  );
+}
 
 /** The notice for a console that has no capacity for another event stream. */
 function StreamLimitNotice(): JSX.Element | null {

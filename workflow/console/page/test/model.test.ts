@@ -6,13 +6,13 @@ import { withSecond } from '../src/model/activity';
 import { Axis, idleRanges } from '../src/model/axis';
 import { filterOf, toBatchFilter } from '../src/model/filter';
 import { healthOf } from '../src/model/health';
-import { parseExactly, pretty } from '../src/model/json';
+import { parseExactly, parseVerbatim, pretty } from '../src/model/json';
 import { labelOf, rowsOf, worstFirst } from '../src/model/rows';
-import { answersOf, type Draft, draftJson, emptyDraft, type Schema } from '../src/model/schema';
+import { answersOf, type Draft, draftJson, draftOf, emptyDraft, type Schema } from '../src/model/schema';
 import { withCurrentActivities } from '../src/model/present';
 import { uniqueIdMatch, searchableOf } from '../src/model/runs';
 import { briefError, cut, pieces } from '../src/model/text';
-import { clock, duration } from '../src/model/time';
+import { clock, duration, inZone } from '../src/model/time';
 import { cluster } from './double/data';
 
 describe('JSON', () => {
@@ -38,6 +38,49 @@ describe('JSON', () => {
     const numbers = '[12345678901234567890,9007199254740993,3.3333333333333335E-4]';
     assert.equal(JSON.stringify(parseExactly(numbers)), numbers);
   });
+});
+
+describe('A form that is filled from JSON', () => {
+  const variant = (kind: string, more: Record<string, Schema>): Schema => ({
+    type: 'object',
+    required: ['kind'],
+    properties: { kind: { const: kind }, ...more },
+  });
+  const schema: Schema = {
+    type: 'object',
+    required: ['price', 'owner'],
+    properties: {
+      price: { type: 'number' },
+      owner: { type: ['string', 'null'] },
+      note: { type: 'string' },
+      gift: { type: 'boolean' },
+      size: { enum: ['S', 'L'] },
+      pay: { oneOf: [variant('card', { last: { type: 'string' } }), variant('cash', {})] },
+      parts: { type: 'array', items: { $ref: '#' } },
+      any: {},
+    },
+  };
+
+  test('produces the same JSON, for every combination of its fields', () => {
+    const optional = ['"note":"7"', '"gift":false', '"size":"L"', '"pay":{"kind":"cash"}', '"parts":[{"price":1E5,"owner":""}]', '"any":[1.0]'];
+    for (let chosen = 0; chosen < 1 << optional.length; chosen++) {
+      const json = '{' + ['"price":1.10,"owner":null', ...optional.filter((_, i) => chosen & (1 << i))].join(',') + '}';
+      assert.equal(draftJson(schema, schema, draftOf(schema, schema, parseVerbatim(json))), json);
+    }
+  });
+
+  test('refuses what it would lose', () => {
+    for (const json of ['7', '{"other":1}', '{"price":"1"}', '{"note":""}', '{"size":"M"}', '{"pay":{"kind":"gold"}}', '{"toString":1}']) {
+      assert.throws(() => draftOf(schema, schema, parseVerbatim(json)), /the form/, json);
+    }
+  });
+});
+
+test("A time in a schedule's zone names that zone, as Java writes it", () => {
+  const at = Date.UTC(2030, 2, 1, 0, 30);
+  assert.equal(inZone(at, 'America/New_York'), '28 Feb 2030, 19:30:00 America/New_York');
+  assert.equal(inZone(at, 'UTC+02:00'), '1 Mar 2030, 02:30:00 UTC+02:00');
+  assert.equal(inZone(at, 'Paris'), '2030-03-01T00:30:00.000Z');
 });
 
 describe('Summaries', () => {

@@ -207,26 +207,6 @@ task(
   '#/runs?status=FAILED',
 );
 
-task('A step is completed at the position that its preview found, with the exact value', async page => {
-  const detail = /runs\/order-41\?/;
-  const route = /runs\/order-41\/complete-step/;
-  const doing = [{ branch: '', kind: 'retry', name: 'charge', attempt: 2, since: new Date().toISOString(), until: null }];
-  await page.route(detail, async request =>
-    request.fulfill({ json: { ...((await (await request.fetch()).json()) as object), status: 'RUNNING', endedAt: null, doing } }),
-  );
-  await page.route(route, request => request.fulfill({ json: { done: true, command: 'raftoral workflow complete-step', at: '7' } }));
-  await page.goto(double.url + '#/run/order-41');
-  await page.getByRole('button', { name: 'Complete step…' }).click();
-  await sees(page, 'raftoral workflow complete-step');
-  await page.getByLabel('Value, as JSON').fill('9007199254740993');
-  const sent = page.waitForRequest(request => route.test(request.url()) && !request.url().includes('dryRun=true'));
-  await page.getByRole('button', { name: 'Complete the step' }).click();
-  assert.equal((await sent).postData(), '{"step":"charge","at":"7","result":9007199254740993}');
-  await page.getByRole('dialog').waitFor({ state: 'hidden' });
-  // The page reloads the run after the action.
-  await page.unrouteAll({ behavior: 'wait' });
-});
-
 task('The labels of each node are shown, as text', async page => {
   const nodes = page.getByRole('region', { name: 'Nodes' });
   await nodes.getByRole('columnheader', { name: 'Labels' }).waitFor();

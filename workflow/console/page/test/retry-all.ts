@@ -23,7 +23,7 @@ try {
   await page.screenshot({ path: 'build/drill-dialog.png' });
   await page.getByLabel('Retries per second').fill('100');
   await confirm.click();
-  await page.getByText(`${waiting} done, 0 rejected`).waitFor();
+  await page.getByText(`${waiting} retried, 0 rejected`).waitFor();
   assert.deepEqual(faults, []);
 } finally {
   await browser.close();

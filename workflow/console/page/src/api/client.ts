@@ -42,17 +42,28 @@ export function problemOf(thrown: unknown): Problem {
 
 export type Query = Record<string, string | number | boolean | string[] | null | undefined>;
 
-const refusals = new Set<() => void>();
+const refusals = new Set<(reason: string) => void>();
 
-/** Calls the listener when the console requires authentication. */
-export function onUnauthenticated(listener: () => void): () => void {
+/** Calls the listener when the console requires authentication. The reason is empty unless a token was refused. */
+export function onUnauthenticated(listener: (reason: string) => void): () => void {
   refusals.add(listener);
   return () => refusals.delete(listener);
 }
 
+export function hasToken(): boolean {
+  return sessionStorage.getItem(TOKEN) !== null;
+}
+
 /** Stores the access token until this tab is closed. */
-export function setToken(token: string): void {
+export function signIn(token: string): void {
   sessionStorage.setItem(TOKEN, token);
+  location.reload();
+}
+
+/** Forgets the token. The reload drops everything that was loaded with it. */
+export function signOut(): void {
+  sessionStorage.removeItem(TOKEN);
+  location.reload();
 }
 
 export function headers(more: Record<string, string> = {}): Record<string, string> {
@@ -92,10 +103,11 @@ export async function refused(response: Response): Promise<never> {
   } catch {
     // The response came from a proxy, so only its status is available.
   }
-  if (response.status === 401) {
-    refusals.forEach(listener => listener());
-  }
   const detail = body.detail ?? 'The console returned ' + response.status + ' ' + response.statusText;
+  if (response.status === 401) {
+    refusals.forEach(listener => listener(hasToken() ? detail : ''));
+    sessionStorage.removeItem(TOKEN);
+  }
   throw new Problem(body.code ?? 'HTTP_' + response.status, detail, response.status, body.retryable ?? response.status === 503);
 }
 

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { headers, problemOf, refused, urlOf } from './client';
+import { headers, type Problem, problemOf, refused, urlOf } from './client';
 import { EventParser } from './events';
-import type { Activity, Batch, Cluster, RunChange, Statistics } from './types';
+import type { Activity, Batch, Cluster, ProblemBody, RunChange, Statistics } from './types';
 
 /**
  * The live event topics. All views share one connection, because a browser allows only six per host
@@ -16,8 +16,8 @@ interface Topics {
   run: RunChange;
 }
 
-/** `full` means that the console has reached its limit of event streams. */
-export type Connection = 'connecting' | 'live' | 'lost' | 'full' | 'paused';
+/** `full` means that the console has reached its limit of event streams, and `unavailable` that it cannot read the cluster's state. */
+export type Connection = 'connecting' | 'live' | 'lost' | 'unavailable' | 'full' | 'paused';
 
 /** How long a hidden tab stays connected, so that a brief tab switch needs no reconnect. */
 const HIDDEN_MS = 15_000;
@@ -33,6 +33,8 @@ const listeners = new Map<string, Set<Listener>>();
 const connectionListeners = new Set<() => void>();
 const latest = new Map<string, unknown>();
 let connection: Connection = 'connecting';
+/** Why the state is `unavailable`. */
+let outage = '';
 let returns = 0;
 let current: AbortController | null = null;
 let present = '';
@@ -52,10 +54,11 @@ function wanted(): URL | null {
   return topics.length + runs.length === 0 ? null : urlOf(['events'], { topic: topics, run: runs });
 }
 
-function show(state: Connection): void {
-  if (connection !== state) {
+function show(state: Connection, reason = ''): void {
+  if (connection !== state || outage !== reason) {
     returns += state === 'live' && connection !== 'connecting' ? 1 : 0;
     connection = state;
+    outage = reason;
     connectionListeners.forEach(listener => listener());
   }
 }
@@ -83,18 +86,18 @@ async function connect(url: URL | null): Promise<void> {
   }
   const mine = new AbortController();
   current = mine;
-  let ended: Connection = 'lost';
+  let problem: Problem | null = null;
   try {
     await listen(url, mine);
   } catch (thrown) {
     // No recovery is needed, because a new connection starts with the current state.
-    ended = problemOf(thrown).status === 429 ? 'full' : 'lost';
+    problem = problemOf(thrown);
   }
   if (current !== mine) {
     return;
   }
   current = null;
-  show(ended);
+  show(problem?.status === 429 ? 'full' : problem?.status === 403 ? 'unavailable' : 'lost', problem?.message);
   refresh(pauseMs);
   pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS);
 }
@@ -112,7 +115,14 @@ async function listen(url: URL, mine: AbortController): Promise<void> {
       await refused(response);
       return;
     }
-    const parser = new EventParser(dispatch);
+    let problem: string | null = null;
+    const parser = new EventParser((name, text) => {
+      if (name === 'unavailable' || name === 'available') {
+        problem = name === 'available' ? null : (JSON.parse(text) as ProblemBody).detail;
+      } else {
+        dispatch(name, text);
+      }
+    });
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     for (;;) {
       const { done, value } = await reader.read();
@@ -122,8 +132,8 @@ async function listen(url: URL, mine: AbortController): Promise<void> {
       clearTimeout(silence);
       silence = setTimeout(() => mine.abort(), SILENCE_MS);
       pauseMs = FIRST_PAUSE_MS;
-      show('live');
       parser.feed(value);
+      show(problem === null ? 'live' : 'unavailable', problem ?? '');
     }
   } finally {
     clearTimeout(silence);
@@ -182,6 +192,11 @@ export function useTopic<Name extends 'cluster' | 'statistics'>(name: Name): Top
 /** Returns the state of the event connection. */
 export function useConnection(): Connection {
   return useShown(() => connection);
+}
+
+/** Returns why a reachable console has no current data; null if it has. */
+export function useOutage(): string | null {
+  return useShown(() => (connection === 'unavailable' ? outage : null));
 }
 
 /** Returns a counter that changes after each reconnect, when all data must be reloaded. */

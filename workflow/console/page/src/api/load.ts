@@ -74,6 +74,7 @@ class LoadThrottle {
   private again = false;
   private atOnce = false;
   private notBefore = 0;
+  private lastTook = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
@@ -106,7 +107,9 @@ class LoadThrottle {
     if (this.abort.signal.aborted) {
       return;
     }
-    this.notBefore = performance.now() + (settled ? Math.max(this.minIntervalMs, PAUSE_FACTOR * took) : RETRY_MS);
+    // One slow load, as during an election, must not leave the view stale for minutes.
+    this.notBefore = performance.now() + (settled ? Math.max(this.minIntervalMs, PAUSE_FACTOR * Math.min(took, this.lastTook)) : RETRY_MS);
+    this.lastTook = settled ? took : 0;
     if (this.again || !settled) {
       this.ask(this.atOnce);
     }

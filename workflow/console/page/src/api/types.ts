@@ -41,6 +41,7 @@ export type TaskList = Schemas['TaskList'];
 export type Timeline = Schemas['Timeline'];
 export type TypeList = Schemas['TypeList'];
 export type ValueText = Schemas['ValueText'];
+export type WaitingCall = Schemas['WaitingCall'];
 export type WorkflowType = Schemas['WorkflowType'];
 
 /** The page requests values as JSON strings, which preserves numeric precision. */

@@ -88,6 +88,12 @@ interface ExactJson {
   parse: (text: string, reviver: (key: string, value: unknown, context?: { source?: string }) => unknown) => unknown;
 }
 
+/** Parses JSON so that `JSON.stringify` returns each number as it was written, if the browser supports that. */
+export function parseVerbatim(text: string): unknown {
+  const json = JSON as unknown as ExactJson;
+  return json.parse(text, (_key, value, context) => (typeof value === 'number' && json.rawJSON !== undefined ? json.rawJSON(context!.source!) : value));
+}
+
 /** Returns a number's significant digits. */
 function digits(number: string): string {
   return number.replace(/e.*$/i, '').replace(/[-.]/g, '').replace(/^0+|0+$/g, '');

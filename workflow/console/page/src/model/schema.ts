@@ -141,6 +141,58 @@ export function emptyDraft(schema: Schema, root: Schema): Draft {
   }
 }
 
+/** Converts a value of `parseVerbatim` to a draft. Throws a FieldProblem if the form would lose a part of it. */
+export function draftOf(schema: Schema, root: Schema, value: unknown, path = ''): Draft {
+  const { kind, schema: known, nullable, variants } = shape(schema, root);
+  const json = JSON.stringify(value);
+  if (value === null && (nullable || kind === 'nothing')) {
+    return null;
+  }
+  if (kind === 'json') {
+    return json;
+  }
+  if (kind === 'text' && typeof value === 'string') {
+    return value;
+  }
+  if (kind === 'flag' && typeof value === 'boolean') {
+    return value;
+  }
+  if (kind === 'choice' ? known.enum!.some(one => JSON.stringify(one) === json) : (kind === 'number' || kind === 'integer') && NUMBER.test(json)) {
+    return json;
+  }
+  if (kind === 'list' && Array.isArray(value)) {
+    return value.map((item, i) => draftOf(known.items!, root, item, join(path, String(i + 1))));
+  }
+  if (kind === 'object' && json.startsWith('{')) {
+    return objectDraft(known, root, value as Record<string, unknown>, path);
+  }
+  for (const [number, variant] of variants.entries()) {
+    try {
+      return { variant: String(number), value: draftOf(variant, root, value, path) };
+    } catch {
+      // Try the next variant.
+    }
+  }
+  throw new FieldProblem(path, 'the form cannot hold this value');
+}
+
+function objectDraft(known: Schema, root: Schema, given: Record<string, unknown>, path: string): Draft {
+  const fields = emptyDraft({ ...known, type: 'object', nullable: false }, root) as Record<string, Draft>;
+  for (const [name, value] of Object.entries(given)) {
+    const field = Object.hasOwn(known.properties!, name) ? known.properties![name]! : undefined;
+    const constant = field && resolved(field, root).const;
+    const optional = known.required?.includes(name) !== true;
+    // The form omits an optional field that is empty.
+    if (field === undefined || (constant !== undefined && constant !== value) || (optional && value === '')) {
+      throw new FieldProblem(join(path, name), field === undefined ? 'the form has no such field' : 'the form cannot hold this value');
+    }
+    if (constant === undefined && !(optional && value === null)) {
+      fields[name] = draftOf(field, root, value, join(path, name));
+    }
+  }
+  return fields;
+}
+
 const INTEGER = /^-?(0|[1-9]\d*)$/;
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 

@@ -29,6 +29,17 @@ export function clock(at: number, zone: Zone, now = Date.now()): string {
   return format.key.format(at) === format.key.format(now) ? time : format.day.format(at) + ', ' + time;
 }
 
+/** Formats a time in a schedule's zone, with the zone's name. A zone that the browser does not know gives UTC. */
+export function inZone(at: number, timeZone: string): string {
+  try {
+    // Java writes an offset with a prefix, which browsers reject.
+    const format = formats(timeZone.replace(/^(UTC?|GMT)(?=[+-])/, ''));
+    return format.day.format(at) + ', ' + format.time.format(at) + ' ' + timeZone;
+  } catch {
+    return exact(at);
+  }
+}
+
 /** Formats an instant in UTC with full precision. */
 export function exact(at: number): string {
   return isInstant(at) ? new Date(at).toISOString() : String(at);

@@ -37,6 +37,8 @@ interface Props<T> {
   onClose: () => void;
   /** Shown if the target run has finished or been superseded. */
   meanwhile?: ComponentChildren;
+  /** The result of the action or its dry run. Like an error, it stays in view however long the form is. */
+  outcome?: ComponentChildren;
   children?: ComponentChildren;
 }
 
@@ -120,12 +122,15 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
     <Dialog title={props.title} onClose={props.onClose} {...(props.wide === true && { wide: true })}>
       <form onSubmit={event => void carryOut(event)}>
         <div class="dialog-body">{props.children}</div>
-        <ProblemNotice problem={problem} />
-        {problem?.code === 'RUN_ENDED' && props.meanwhile}
-        {problem?.unsure === true && <p class="muted">The outcome is unknown. Retrying is safe: the request is idempotent.</p>}
         {!mayAct && <p class="notice">This action requires the {role} role. The CLI command needs its own client certificate.</p>}
         <Command text={props.undecided === true ? undefined : plan?.command} />
         <footer>
+          <div class="outcome">
+            <ProblemNotice problem={problem} />
+            {problem?.code === 'RUN_ENDED' && props.meanwhile}
+            {problem?.unsure === true && <p class="muted">The outcome is unknown. Retrying is safe: the request is idempotent.</p>}
+            {problem === null && !busy && props.outcome}
+          </div>
           {spent && (
             <button type="button" onClick={() => setSent(null)}>
               Repeat…

@@ -2,6 +2,8 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 const SHOWN_MS = 5_000;
+/** Leaves time to read a long notification. */
+const MS_PER_CHAR = 80;
 
 let show: (text: string) => void = () => undefined;
 
@@ -18,7 +20,7 @@ export function Announcements(): JSX.Element {
     show = said => {
       set(said);
       clearTimeout(timer);
-      timer = setTimeout(() => set(''), SHOWN_MS);
+      timer = setTimeout(() => set(''), Math.max(SHOWN_MS, said.length * MS_PER_CHAR));
     };
     return () => clearTimeout(timer);
   }, []);

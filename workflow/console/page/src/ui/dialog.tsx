@@ -11,7 +11,7 @@ export function Dialog(props: { title: ComponentChildren; wide?: boolean; onClos
     dialog.showModal();
     // Skip the close button, which comes first.
     (
-      dialog.querySelector<HTMLElement>('.dialog-body :is(input, select, textarea)') ?? dialog.querySelector<HTMLElement>('footer button')
+      dialog.querySelector<HTMLElement>('.dialog-body :is(input, select, textarea)') ?? dialog.querySelector<HTMLElement>('footer > button')
     )?.focus();
     return () => {
       dialog.close();

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { clock, distance, duration, exact } from '../model/time';
+import { clock, distance, duration, exact, inZone } from '../model/time';
 import { change, useSettings } from '../settings';
 
 /** All clocks on the page share one timer. */
@@ -27,15 +27,22 @@ export function useNow(off = false): number {
   return now;
 }
 
+interface TimeProps {
+  at: string | number | null | undefined;
+  withDistance?: boolean;
+  /** The zone to use instead of the user's. */
+  timeZone?: string | undefined;
+}
+
 /** Shows a time in the user's zone or as an exact instant, with the other form as a tooltip. */
-export function Time({ at, withDistance = false }: { at: string | number | null | undefined; withDistance?: boolean }): JSX.Element {
+export function Time({ at, withDistance = false, timeZone }: TimeProps): JSX.Element {
   const { zone } = useSettings();
   if (at === null || at === undefined) {
     return <span class="none">–</span>;
   }
   const ms = typeof at === 'number' ? at : Date.parse(at);
   const instant = exact(ms);
-  const local = clock(ms, 'local');
+  const local = timeZone === undefined ? clock(ms, 'local') : inZone(ms, timeZone);
   return (
     <time dateTime={instant} title={zone === 'utc' ? local : instant}>
       {zone === 'utc' ? instant : local}

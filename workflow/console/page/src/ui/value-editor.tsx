@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { jsonProblem, pretty } from '../model/json';
-import { type Draft, draftJson, emptyDraft, type Schema } from '../model/schema';
+import { problemOf } from '../api/client';
+import { jsonProblem, parseVerbatim, pretty } from '../model/json';
+import { type Draft, draftJson, draftOf, emptyDraft, type Schema } from '../model/schema';
 import { SchemaField } from './schema-form';
 
 export interface Edited {
@@ -29,6 +30,10 @@ function edited(schema: Schema, draft: Draft): Edited {
   }
 }
 
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'center' });
+}
+
 /** Edits a value as JSON or, if its schema is known, in a form. */
 export function ValueEditor({
   schema,
@@ -46,6 +51,17 @@ export function ValueEditor({
 }): JSX.Element {
   const [draft, setDraft] = useState<Draft>(() => (schema === null ? null : emptyDraft(schema, schema)));
   const [text, setText] = useState<string | null>(begin !== undefined ? pretty(begin) : schema === null ? '' : null);
+  const [misfit, setMisfit] = useState('');
+  const showForm = (known: Schema): void => {
+    try {
+      const kept = text!.trim() === '' ? draft : draftOf(known, known, parseVerbatim(text!));
+      setDraft(kept);
+      setText(null);
+      onChange(edited(known, kept));
+    } catch (thrown) {
+      setMisfit(problemOf(thrown).message);
+    }
+  };
   if (text === null && schema !== null) {
     return (
       <div class="editor">
@@ -77,6 +93,7 @@ export function ValueEditor({
           onInput={event => {
             const typed = event.currentTarget.value;
             setText(typed);
+            setMisfit('');
             if (typed.trim() === '') {
               onChange(initialEdit(null, optional));
               return;
@@ -87,16 +104,14 @@ export function ValueEditor({
         />
       </label>
       {schema !== null && (
-        <button
-          type="button"
-          class="small"
-          onClick={() => {
-            setText(null);
-            onChange(edited(schema, draft));
-          }}
-        >
+        <button type="button" class="small" onClick={() => showForm(schema)}>
           Use the form
         </button>
+      )}
+      {misfit !== '' && (
+        <p class="bad-text" role="alert" ref={reveal}>
+          Correct or clear the JSON to use the form. {misfit}
+        </p>
       )}
     </div>
   );

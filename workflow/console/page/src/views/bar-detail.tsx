@@ -99,9 +99,9 @@ export function BarDetail({ row, run, onRestart, onClose }: Props): JSX.Element 
         {row.attempts.map((attempt, i) => (
           <Attempt key={attempt.key} attempt={attempt} number={attempt.bar.attempt ?? i + 1} />
         ))}
-        {bar.detail !== null && bar.detail !== undefined && bar.detail !== '' && row.attempts.length === 0 && (
+        {bar.detail !== null && bar.detail !== undefined && bar.detail !== '' && (row.attempts.length === 0 || bar.supplied === true) && (
           <>
-            <dt>Outcome</dt>
+            <dt>{bar.supplied === true ? 'Supplied by an operator' : 'Outcome'}</dt>
             <dd class="detail">
               <Text value={bar.detail} max={2_000} />
             </dd>

@@ -13,6 +13,7 @@ import { Download } from '../ui/download';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
 import { Time, Took } from '../ui/time';
+import { usePolling } from './queues';
 
 const ACTIONS: Record<Batch['action'], string> = {
   CANCEL: 'Cancel',
@@ -30,8 +31,14 @@ const OUTCOMES: { outcome: Outcome['outcome']; label: string }[] = [
   { outcome: 'REFUSED', label: 'Rejected' },
   { outcome: 'UNKNOWN', label: 'Outcome unknown' },
   { outcome: 'DONE', label: 'Done' },
+  { outcome: 'SKIPPED', label: 'No longer waiting' },
   { outcome: 'WAITING', label: 'Pending' },
 ];
+
+/** The number of runs that have an outcome. */
+export function handled(batch: Batch): number {
+  return batch.done + batch.refused + batch.unknown + (batch.skipped ?? 0);
+}
 
 export function batchTitle(batch: Batch): string {
   return ACTIONS[batch.action] + ' ' + count(batch.total) + (batch.total === 1 ? ' run' : ' runs');
@@ -91,7 +98,8 @@ export function BatchView({ route }: { route: Route }): JSX.Element {
   if (batch === null) {
     return <main>{loaded.problem === null ? <Loading /> : <ProblemNotice problem={loaded.problem} onRetry={loaded.reload} />}</main>;
   }
-  const over = batch.done + batch.refused + batch.unknown;
+  const over = handled(batch);
+  const retries = batch.action === 'RETRY_STEP';
   const ask = async (method: 'DELETE' | 'POST', what: string[]): Promise<void> => {
     setProblem(null);
     try {
@@ -128,12 +136,14 @@ export function BatchView({ route }: { route: Route }): JSX.Element {
       <ProblemNotice problem={problem} />
       <progress value={over} max={Math.max(1, batch.total)} aria-label="Progress" />
       <p role="status">
-        <strong>{STATES[batch.state]}</strong>: {count(over)} of {count(batch.total)}; {count(batch.done)} done, {count(batch.refused)}{' '}
-        rejected, {count(batch.unknown)} with unknown outcome
+        <strong>{STATES[batch.state]}</strong>: {count(over)} of {count(batch.total)}; {count(batch.done)} {retries ? 'retried' : 'done'},{' '}
+        {count(batch.refused)} rejected, {count(batch.unknown)} with unknown outcome
+        {(batch.skipped ?? 0) > 0 && ', ' + count(batch.skipped!) + ' no longer waiting'}
         {batch.state === 'RUNNING' &&
           batch.ratePerSecond !== undefined &&
           '; about ' + duration((batch.left / batch.ratePerSecond) * 1000) + ' left at ' + batch.ratePerSecond + ' per second'}
       </p>
+      {retries && batch.done > 0 && <Recovery id={id} />}
       {(batch.leftOut ?? 0) > 0 && (
         <p>
           Excluded: {counted(batch.leftOut!, 'workflow')} for which only an earlier run matches, or which stopped matching after the
@@ -149,6 +159,20 @@ export function BatchView({ route }: { route: Route }): JSX.Element {
   );
 }
 
+const RECOVERY_REFRESH_MS = 3_000;
+
+/** Shows whether the retries have helped. A batch only starts the attempts. */
+function Recovery({ id }: { id: string }): JSX.Element | null {
+  const { data } = usePolling('recovery ' + id, signal => get<Batch>(['batches', id], { stillFailing: true }, signal), RECOVERY_REFRESH_MS);
+  const failing = data?.stillFailing;
+  return failing === undefined ? null : (
+    <p class={failing > 0 ? 'notice bad' : 'notice'}>
+      Still failing: {count(failing)} of {counted(data!.done, 'retried run')}.{' '}
+      {failing > 0 && <a href="#/">See the causes</a>}
+    </p>
+  );
+}
+
 function Outcomes({ batch }: { batch: Batch }): JSX.Element {
   const id = batch.batch ?? '';
   const trouble = batch.refused > 0 ? 'REFUSED' : batch.unknown > 0 ? 'UNKNOWN' : 'DONE';
@@ -157,18 +181,19 @@ function Outcomes({ batch }: { batch: Batch }): JSX.Element {
   const list = useLoad(
     id + outcome,
     signal => get<OutcomePage>(['batches', id, 'outcomes'], { outcome, limit: 200 }, signal),
-    batch.done + batch.refused + batch.unknown,
+    handled(batch),
   );
   const counts: Record<Outcome['outcome'], number> = {
     DONE: batch.done,
     REFUSED: batch.refused,
     UNKNOWN: batch.unknown,
-    WAITING: batch.total - batch.done - batch.refused - batch.unknown,
+    SKIPPED: batch.skipped ?? 0,
+    WAITING: batch.total - handled(batch),
   };
   return (
     <section aria-label="Outcome per run">
       <div class="chips" role="group" aria-label="Show">
-        {OUTCOMES.map(one => (
+        {OUTCOMES.filter(one => one.outcome !== 'SKIPPED' || counts.SKIPPED > 0).map(one => (
           <button
             type="button"
             key={one.outcome}
@@ -176,7 +201,7 @@ function Outcomes({ batch }: { batch: Batch }): JSX.Element {
             aria-pressed={outcome === one.outcome}
             onClick={() => setChosen(one.outcome)}
           >
-            {one.label} {count(counts[one.outcome])}
+            {one.outcome === 'DONE' && batch.action === 'RETRY_STEP' ? 'Retried' : one.label} {count(counts[one.outcome])}
           </button>
         ))}
         <Download path={['batches', id, 'outcomes']} file={'outcomes-' + id + '.ndjson'} />

@@ -48,13 +48,13 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
   const handler = known.find(one => one.name === name);
   const query = message === 'query';
   const [value, setValue] = useState<Edited>(initialEdit(schemaOf(handler), query));
-  const [answer, setAnswer] = useState<string | null>(null);
+  const [answer, setAnswer] = useState<{ form: string; text: string } | null>(null);
   const meant = useExpectedRun();
   const choose = (chosen: string): void => {
     setName(chosen);
     setValue(initialEdit(schemaOf(known.find(one => one.name === chosen)), query));
-    setAnswer(null);
   };
+  const form = name + '\n' + (value.json ?? '');
   const path = ['runs', run.workflow, PATHS[message], name];
   return (
     <ActionDialog<Done | Answered>
@@ -65,7 +65,7 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
       }
       confirm={query ? 'Run query' : 'Send'}
       requires={query ? 'reader' : 'starter'}
-      form={name + '\n' + (value.json ?? '')}
+      form={form}
       missing={name === '' ? 'Choose a name' : value.problem}
       send={({ dryRun, key }: Try) =>
         send('POST', path, value.json, { query: { dryRun, run: query ? undefined : meant(run) }, key })
@@ -75,22 +75,24 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
           announce('Signal "' + name + '" was sent');
           onClose();
         } else {
-          setAnswer(JSON.stringify('answer' in done ? done.answer : null));
+          setAnswer({ form, text: JSON.stringify('answer' in done ? done.answer : null) });
         }
       }}
       onClose={onClose}
       meanwhile={<ConflictNotice run={run} onClose={onClose} />}
+      outcome={
+        answer?.form === form && (
+          <section aria-live="polite">
+            <h3>Result</h3>
+            <Value value={{ text: answer.text, length: answer.text.length }} />
+          </section>
+        )
+      }
     >
       <p class="muted">{EXPLAINED[message]}</p>
       {!query && ('input' in run ? <Subject run={run as RunDetail} /> : <ListedSubject run={run} />)}
       <NameField message={message} known={known} name={name} onChange={choose} />
       {name !== '' && <ValueEditor key={name} schema={schemaOf(handler)} value={value} optional={query} onChange={setValue} />}
-      {answer !== null && (
-        <section aria-live="polite">
-          <h3>Result</h3>
-          <Value value={{ text: answer, length: answer.length }} />
-        </section>
-      )}
     </ActionDialog>
   );
 }

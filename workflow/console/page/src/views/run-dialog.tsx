@@ -1,9 +1,10 @@
 import type { JSX } from 'preact';
 import type { Run } from '../api/types';
 import { AfterTypes, useMayAct, useMayStart } from '../session';
+import { CompleteStepDialog } from './complete-step';
 import { RestartDialog } from './restart';
 import { DeleteDialog, EndDialog, type Message, MessageDialog } from './run-actions';
-import { CompleteStepDialog, mayRetryStep, StepDialog } from './step';
+import { mayRetryStep, StepDialog } from './step';
 
 export type Open = { kind: Message | 'cancel' | 'terminate' | 'delete' | 'retry-step' | 'fail-step' | 'complete-step' } | { kind: 'restart'; position: number | null };
 

@@ -5,7 +5,7 @@ import type { Run } from '../api/types';
 import { conditionOf, type Filter, filterOf, narrows, queryOf, toParameters } from '../model/filter';
 import { briefError, count, counted } from '../model/text';
 import { address, go, present, type Route } from '../router';
-import { AfterTypes, useMayStart } from '../session';
+import { AfterTypes, useMayAct, useMayStart } from '../session';
 import { Command } from '../ui/copy';
 import { Download } from '../ui/download';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
@@ -163,6 +163,7 @@ const MAX_VALUE_COLUMNS = 5;
 function RunTable({ runs, warnings, filter, chosen, total, onChoose, onSort, onValue, onOpen }: TableProps): JSX.Element {
   const names = [...new Set(runs.flatMap(run => Object.keys(run.values ?? {})))].slice(0, MAX_VALUE_COLUMNS);
   const all = chosen === 'matching';
+  const mayAct = useMayAct();
   const held = useFrozenOrder(runs, JSON.stringify(filter));
   // A frozen list hides new matches, and still shows runs that no longer match. Selecting all includes neither.
   const shown = new Set(held.runs);
@@ -193,14 +194,16 @@ function RunTable({ runs, warnings, filter, chosen, total, onChoose, onSort, onV
       <table class="list">
         <thead>
           <tr>
-            <th scope="col" class="pick">
-              <input
-                type="checkbox"
-                aria-label="Select all on this page"
-                checked={whole}
-                onChange={event => onChoose(event.currentTarget.checked ? newest : new Map())}
-              />
-            </th>
+            {mayAct && (
+              <th scope="col" class="pick">
+                <input
+                  type="checkbox"
+                  aria-label="Select all on this page"
+                  checked={whole}
+                  onChange={event => onChoose(event.currentTarget.checked ? newest : new Map())}
+                />
+              </th>
+            )}
             <th scope="col">Status</th>
             <Sorted name="id" label="ID" sort={filter.sort} onSort={onSort} />
             <Sorted name="type" label="Type" sort={filter.sort} onSort={onSort} />
@@ -250,9 +253,11 @@ function RunRow({ run, warnings, names, chosen, onToggle, onValue, onOpen }: Row
   const reach = (): void => setReached(true);
   return (
     <tr class={chosen ? 'chosen' : ''} onPointerEnter={reach} onFocusIn={reach}>
-      <td class="pick">
-        <input type="checkbox" aria-label={'Select ' + run.workflow} disabled={!isNewest(run)} checked={chosen} onChange={onToggle} />
-      </td>
+      {useMayAct() && (
+        <td class="pick">
+          <input type="checkbox" aria-label={'Select ' + run.workflow} disabled={!isNewest(run)} checked={chosen} onChange={onToggle} />
+        </td>
+      )}
       <td>
         <ListedStatus run={run} />
       </td>

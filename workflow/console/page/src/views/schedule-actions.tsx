@@ -25,7 +25,7 @@ export const OVERLAPS: Record<Overlap, string> = {
   TERMINATE_OTHER: 'The previous run is terminated, and the new run starts immediately.',
 };
 
-const CHANGES: Record<Change, { title: string; explained: string; confirm: string; done: string }> = {
+const CHANGES: Record<Change, { title: string; explained: string; confirm: string; done?: string }> = {
   pause: {
     title: 'Pause',
     explained: 'The schedule starts no runs until it is resumed. Open runs continue.',
@@ -33,12 +33,15 @@ const CHANGES: Record<Change, { title: string; explained: string; confirm: strin
     done: 'The schedule is paused',
   },
   resume: { title: 'Resume', explained: 'Runs that were due during the pause are skipped.', confirm: 'Resume', done: 'The schedule was resumed' },
-  trigger: { title: 'Trigger', explained: 'Starts one run now, in addition to the scheduled runs.', confirm: 'Start a run', done: 'A run was started' },
+  trigger: {
+    title: 'Trigger',
+    explained: 'Starts one run in addition to the scheduled runs. It waits for an open run of the schedule, unless overlap is allowed.',
+    confirm: 'Start a run',
+  },
   backfill: {
     title: 'Backfill',
     explained: 'Starts a run for each scheduled time in the range that has no run yet.',
     confirm: 'Start the runs',
-    done: 'The runs were started',
   },
   delete: { title: 'Delete', explained: 'Open runs of this schedule continue.', confirm: 'Delete the schedule', done: 'The schedule is deleted' },
 };
@@ -79,7 +82,8 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
       }}
       onDone={answer => {
         // The dry run's warning has been confirmed. Anything more means that runs were skipped.
-        announce((answer.warning ?? '') === checked.warning ? known.done : 'Warning: ' + answer.warning);
+        const warning = (answer.warning ?? '') === checked.warning ? '' : '. Warning: ' + answer.warning;
+        announce((known.done ?? answer.starts?.summary ?? 'The request was accepted') + warning);
         onClose();
         if (change === 'delete') {
           go(address(['schedules']));
@@ -98,7 +102,7 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
           </label>
           {times.length > 0 && (
             <p class="muted">
-              From <Time at={times[0]} /> to <Time at={times.at(-1)} />
+              From <Time at={times[0]} timeZone={schedule.zone} /> to <Time at={times.at(-1)} timeZone={schedule.zone} />
             </p>
           )}
           {checked.warning !== '' && (
@@ -121,14 +125,14 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-function DueTimes({ times }: { times: string[] }): JSX.Element {
+function DueTimes({ times, zone }: { times: string[]; zone: string | undefined }): JSX.Element {
   return (
     <section aria-label="Next due times">
       <p class="muted">{times.length === 0 ? 'This schedule has no future due times.' : 'Next due times:'}</p>
       <ol class="plain times">
         {times.map(at => (
           <li key={at}>
-            <Time at={at} withDistance />
+            <Time at={at} timeZone={zone} withDistance />
           </li>
         ))}
       </ol>
@@ -261,7 +265,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
           <label class="field">
             End (optional) <TimeInput label="End" at={endAt} onChange={setEndAt} />
           </label>
-          {planned?.body === body && <DueTimes times={planned.upcoming} />}
+          {planned?.body === body && <DueTimes times={planned.upcoming} zone={byCron ? zone : undefined} />}
         </div>
       </fieldset>
       <label class="field">

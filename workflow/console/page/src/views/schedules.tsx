@@ -1,7 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { get } from '../api/client';
-import { useTopic } from '../api/live';
 import { useLoad } from '../api/load';
 import type { QueueList, RunPage, Schedule, ScheduleList, ValueText } from '../api/types';
 import { count } from '../model/text';
@@ -12,6 +11,7 @@ import { Empty, Loading, ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 import { Value } from '../ui/value';
+import { usePolling } from './queues';
 import { type Change, ChangeDialog, ScheduleDialog, OVERLAPS } from './schedule-actions';
 
 /** Describes a schedule's timing. */
@@ -21,11 +21,6 @@ export function timing(schedule: Schedule): string {
 
 function hasEnded(schedule: Pick<Schedule, 'nextAt' | 'endAt'>): boolean {
   return schedule.nextAt === null && schedule.endAt !== undefined;
-}
-
-/** Returns a number that changes when any run starts or ends. */
-function useStarts(): number {
-  return useTopic('statistics')?.total ?? 0;
 }
 
 /** Shows the warnings of schedules that have missed due times or are held up. */
@@ -46,7 +41,7 @@ function Warnings({ schedules }: { schedules: Pick<Schedule, 'schedule' | 'warni
 
 export function Schedules(): JSX.Element {
   const mayAct = useMayAct();
-  const list = useLoad('schedules', signal => get<ScheduleList>(['schedules'], { upcoming: 1 }, signal), useStarts());
+  const list = usePolling('schedules', signal => get<ScheduleList>(['schedules'], { upcoming: 1 }, signal));
   const [creating, setCreating] = useState(false);
   return (
     <main>
@@ -93,7 +88,7 @@ export function Schedules(): JSX.Element {
                       <Text value={schedule.schedule} max={100} />
                     </a>
                   </td>
-                  <td>{schedule.paused ? <span class="warn-text">paused</span> : hasEnded(schedule) ? 'ended' : <Time at={schedule.nextAt} withDistance />}</td>
+                  <td>{schedule.paused ? <span class="warn-text">paused</span> : hasEnded(schedule) ? 'ended' : <Time at={schedule.nextAt} timeZone={schedule.zone} withDistance />}</td>
                   <td>
                     <Text value={timing(schedule)} max={80} />
                   </td>
@@ -101,7 +96,7 @@ export function Schedules(): JSX.Element {
                     <Text value={schedule.type} max={60} />
                   </td>
                   <td>
-                    <Time at={schedule.lastAt} />
+                    <Time at={schedule.lastAt} timeZone={schedule.zone} />
                   </td>
                   <td class="right">{count(schedule.started)}</td>
                   <td class="right">{count(schedule.skipped)}</td>
@@ -127,19 +122,23 @@ export function Schedules(): JSX.Element {
 }
 
 const HOUR_MS = 3_600_000;
+const DUE_REFRESH_MS = 10_000;
 
 /** Lists the schedules and timers that are due within an hour. */
 function NextHour({ schedules }: { schedules: ScheduleList['schedules'] }): JSX.Element | null {
-  const runs = useLoad('due', signal =>
-    get<RunPage>(['runs'], { dueBefore: new Date(Date.now() + HOUR_MS).toISOString(), limit: 50 }, signal),
+  const runs = usePolling(
+    'due',
+    signal => get<RunPage>(['runs'], { dueBefore: new Date(Date.now() + HOUR_MS).toISOString(), limit: 50 }, signal),
+    DUE_REFRESH_MS,
   );
   const end = Date.now() + HOUR_MS;
   const next = [
     ...schedules
       .filter(one => !one.paused && one.nextAt !== null && Date.parse(one.nextAt) < end)
-      .map(one => ({ at: one.nextAt!, path: ['schedule', one.schedule], what: 'starts a run of ' + one.type })),
+      .map(one => ({ at: one.nextAt!, zone: one.zone, path: ['schedule', one.schedule], what: 'starts a run of ' + one.type })),
     ...(runs.data?.runs ?? []).map(one => ({
       at: one.activity?.until ?? one.activity?.nextAttemptAt ?? null,
+      zone: undefined,
       path: ['run', one.workflow],
       what: HAPPENS[one.activity?.kind ?? ''] ?? 'times out waiting for ' + (one.activity?.name || one.activity?.kind),
     })),
@@ -152,9 +151,9 @@ function NextHour({ schedules }: { schedules: ScheduleList['schedules'] }): JSX.
         runs.data !== null && <p class="muted">Nothing is due.</p>
       ) : (
         <ul class="plain times">
-          {next.map(({ at, path, what }) => (
+          {next.map(({ at, zone, path, what }) => (
             <li key={path.join('/')}>
-              <Time at={at} withDistance />{' '}
+              <Time at={at} timeZone={zone} withDistance />{' '}
               <a href={address(path)}>
                 <Text value={path[1]!} max={100} />
               </a>{' '}
@@ -191,7 +190,7 @@ function ScheduleQueue({ name, skipped }: { name: string; skipped: number }): JS
 export function ScheduleView({ route }: { route: Route }): JSX.Element {
   const id = route.path[1] ?? '';
   const mayAct = useMayAct();
-  const loaded = useLoad(id, signal => get<ScheduleDetail>(['schedules', id], { upcoming: 10, values: 'text' }, signal), useStarts());
+  const loaded = usePolling(id, signal => get<ScheduleDetail>(['schedules', id], { upcoming: 10, values: 'text' }, signal));
   const [open, setOpen] = useState<{ change: Change; schedule: Schedule } | null>(null);
   const [changed, setChanged] = useState<ScheduleDetail | null>(null);
   const schedule = loaded.data;
@@ -263,7 +262,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
             <ol class="plain times">
               {schedule.upcoming.map(at => (
                 <li key={at}>
-                  <Time at={at} withDistance />
+                  <Time at={at} timeZone={schedule.zone} withDistance />
                 </li>
               ))}
             </ol>
@@ -277,7 +276,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
                 <a href={address(['run', schedule.lastWorkflow])}>
                   <Text value={schedule.lastWorkflow} />
                 </a>
-                , due <Time at={schedule.lastAt} />
+                , due <Time at={schedule.lastAt} timeZone={schedule.zone} />
               </>
             ) : (
               <span class="muted">No runs yet.</span>

@@ -25,8 +25,8 @@ export function StartDialog({ onClose }: { onClose: () => void }): JSX.Element {
       form={body}
       missing={type === '' ? 'Choose a type' : id === '' ? 'Enter an ID' : input.problem}
       send={({ dryRun, key }: Try) => send('POST', ['runs'], body, { query: { dryRun }, key })}
-      onDone={() => {
-        announce('The run was started');
+      onDone={done => {
+        announce(done.started === false ? 'No run was started, because this ID already has one. This is the existing run.' : 'The run was started');
         onClose();
         go(address(['run', id]));
       }}

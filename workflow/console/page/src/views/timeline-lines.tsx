@@ -167,6 +167,7 @@ interface LineProps {
 }
 
 function Line({ row, top, axis, chosen, size, index, onChoose }: LineProps): JSX.Element {
+  const supplied = row.bar.supplied === true;
   const parts = row.attempts.length > 0 ? row.attempts : [row];
   const took = duration(row.to - row.from);
   const place = durationLabelPosition(axis.x(row.from), axis.x(row.to));
@@ -185,11 +186,12 @@ function Line({ row, top, axis, chosen, size, index, onChoose }: LineProps): JSX
         <span class={'dot ' + row.bar.kind + ' ' + row.bar.state} />
         <Text value={labelOf(row)} max={80} />
         {row.attempts.length > 1 && <span class="muted"> ×{row.attempts.length}</span>}
+        {supplied && <span class="muted"> by hand</span>}
         {place === null && <span class="muted"> {took}</span>}
         {row.bar.state !== 'done' && <span class="unseen"> {row.bar.state === 'open' ? 'in progress' : 'failed'}</span>}
       </span>
       <span class="track">
-        {row.attempts.length > 1 && <span class="thread" style={inTrack(axis, row)} />}
+        {(row.attempts.length > 1 || supplied) && <span class="thread" style={inTrack(axis, row)} />}
         {parts.map(part => (
           <span key={part.key} class={'bar ' + row.bar.kind + ' ' + part.bar.state} style={inTrack(axis, part)} />
         ))}
@@ -197,6 +199,7 @@ function Line({ row, top, axis, chosen, size, index, onChoose }: LineProps): JSX
           <span class={'took ' + place.side} style={place.style}>
             {took}
             {row.attempts.length > 1 && ', ' + counted(row.attempts.length, 'attempt')}
+            {supplied && ', completed by an operator'}
             {row.bar.kind === 'branch' && (row.bar.detail ?? '') !== '' && (
               <>
                 {' → '}

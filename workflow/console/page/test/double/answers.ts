@@ -515,5 +515,6 @@ function schedules(cluster: Cluster, call: Call, id: string, what: string): unkn
     cluster.paused[what === 'pause' ? 'add' : 'delete'](id);
   }
   const times = what === 'backfill' ? [data.iso(data.BEGIN - 86_400_000), data.iso(data.BEGIN - 3_600_000)] : undefined;
-  return { done: !call.dryRun, command: 'raftoral schedule ' + what + ' ' + id, ...(times && { times }), ...(call.method === 'PUT' && call.dryRun && { upcoming: all[0]!.upcoming }) };
+  const starts = what === 'trigger' && !call.dryRun && { started: 1, buffered: 0, existing: 0, summary: 'A run was started' };
+  return { done: !call.dryRun, command: 'raftoral schedule ' + what + ' ' + id, ...(starts && { starts }), ...(times && { times }), ...(call.method === 'PUT' && call.dryRun && { upcoming: all[0]!.upcoming }) };
 }

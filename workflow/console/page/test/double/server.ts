@@ -18,6 +18,8 @@ export interface Double {
   token: string;
   /** Whether it rejects event streams, as if their limit were reached. */
   full: boolean;
+  /** Sends an event to all open streams. */
+  send: (event: string, body: unknown) => void;
   /** Simulates a killed node: finishes pending requests, closes all connections, and refuses new ones until `restart`. */
   kill: () => Promise<void>;
   restart: () => Promise<void>;
@@ -167,6 +169,7 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
   return Object.assign(demands, {
     url: 'http://127.0.0.1:' + kept + '/',
     changes,
+    send: (event: string, body: unknown) => cluster.send(event, body),
     kill,
     restart: async () => {
       server = await listen(kept);

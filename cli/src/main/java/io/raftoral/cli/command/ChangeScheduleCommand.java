@@ -4,6 +4,8 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.internal.client.ProtocolSchedules;
+import io.raftoral.workflow.internal.client.ScheduleStarts;
+import io.raftoral.workflow.internal.client.ScheduleStarts.Report;
 import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +24,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
   @Mixin private final RevisionOption revision = new RevisionOption();
 
-  String warning = "";
+  Report report = new Report(null, "");
 
   private ChangeScheduleCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;
@@ -39,7 +41,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     }
 
     @Override
-    String change(Schedules schedules, String id) {
+    String change(RaftoralClient cluster, Schedules schedules, String id) {
       schedules.pause(id);
       return "is paused";
     }
@@ -56,7 +58,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     }
 
     @Override
-    String change(Schedules schedules, String id) {
+    String change(RaftoralClient cluster, Schedules schedules, String id) {
       schedules.resume(id);
       return "is resumed";
     }
@@ -77,8 +79,8 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     }
 
     @Override
-    String change(Schedules schedules, String id) {
-      warning = ((ProtocolSchedules) schedules).trigger(id, requestId.value());
+    String change(RaftoralClient cluster, Schedules schedules, String id) {
+      report = ScheduleStarts.trigger((ProtocolSchedules) schedules, id, requestId.value());
       return "is triggered";
     }
   }
@@ -110,14 +112,14 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     }
 
     @Override
-    String change(Schedules schedules, String id) {
+    String change(RaftoralClient cluster, Schedules schedules, String id) {
       Instant first = Times.argument("--from", from);
       Instant end = to == null ? Instant.now() : Times.argument("--to", to);
       if (!first.isBefore(end)) {
         throw new UsageException(
             "--from must be before --to, but " + first + " is not before " + end);
       }
-      warning = ((ProtocolSchedules) schedules).backfillWithWarning(id, first, end);
+      report = ScheduleStarts.backfill(cluster, (ProtocolSchedules) schedules, id, first, end);
       Instant now = Instant.now();
       return "is backfilling from "
           + Times.seconds(first)
@@ -136,22 +138,31 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     }
 
     @Override
-    String change(Schedules schedules, String id) {
+    String change(RaftoralClient cluster, Schedules schedules, String id) {
       schedules.delete(id);
       return "is deleted";
     }
   }
 
   /** Applies the change, and returns a description of the result. */
-  abstract String change(Schedules schedules, String id);
+  abstract String change(RaftoralClient cluster, Schedules schedules, String id);
 
   @Override
   public Integer call() {
     String outcome;
     try (RaftoralClient cluster = client.connect()) {
-      outcome = change(revision.of(cluster.schedules()), id);
+      outcome = change(cluster, revision.of(cluster.schedules()), id);
     }
     var json = Json.object().put("schedule", id).put("accepted", true);
+    ScheduleStarts starts = report.starts();
+    if (starts != null) {
+      json.set("starts", Json.object()
+          .put("started", starts.started())
+          .put("buffered", starts.buffered())
+          .put("existing", starts.existing()));
+      outcome += "\n" + starts.summary() + ".";
+    }
+    String warning = report.warning();
     if (!warning.isEmpty()) {
       json.put("warning", warning);
       screen.err().println("raftoral: warning: " + warning);

@@ -111,6 +111,7 @@ final class RetryStepsCommand implements Callable<Integer> {
                       + " left");
           screen.err().flush();
         }
+        RunTargets.requireUnpaused(cluster, () -> type);
         if (dryRun) {
           break;
         }

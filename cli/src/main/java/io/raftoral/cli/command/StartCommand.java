@@ -5,6 +5,7 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.internal.client.RunTargets;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -158,7 +159,14 @@ final class StartCommand implements Callable<Integer> {
     String text = id + " is started";
     try (RaftoralClient cluster = client.connect()) {
       if (update == null) {
-        var _ = cluster.start(type, id, json, options());
+        StartOptions options = options();
+        if (!RunTargets.startsNewRun(cluster, id, () -> cluster.start(type, id, json, options))
+            .orElse(true)) {
+          report.put("started", false);
+          text =
+              id + " already has a run, so none was started"
+                  + (signal == null ? "" : "; the signal was sent to that run");
+        }
       } else {
         Message message = Message.parse("--update", update);
         text =

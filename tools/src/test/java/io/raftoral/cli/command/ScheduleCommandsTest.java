@@ -84,7 +84,9 @@ class ScheduleCommandsTest {
                 "2020-01-01T00:00:00Z",
                 "--to",
                 "2022-01-01T00:00:00Z"))
-        .isEqualTo("report is backfilling from 2020-01-01T00:00:00Z until 2022-01-01T00:00:00Z\n");
+        .matches(
+            "report is backfilling from 2020-01-01T00:00:00Z until 2022-01-01T00:00:00Z\n"
+                + "(A run was started; 1 run waits for .*|2 runs were started\\.)\n");
     await().until(() -> json("schedule", "describe", "report").path("started").intValue() == 2);
     assertThat(run("workflow", "result", "report@2021-01-01T05:00:00Z")).contains("2");
     assertThat(run("schedule", "describe", "report"))
@@ -181,7 +183,7 @@ class ScheduleCommandsTest {
     assertThat(paused.path("upcoming").isEmpty()).isTrue();
     assertThat(paused.path("input").path("steps").intValue()).isEqualTo(2);
 
-    assertThat(run("schedule", "trigger", "poll")).isEqualTo("poll is triggered\n");
+    assertThat(run("schedule", "trigger", "poll")).isEqualTo("poll is triggered\nA run was started.\n");
     String started = json("schedule", "describe", "poll").path("lastWorkflow").stringValue();
     assertThat(started).startsWith("poll@");
     assertThat(json("workflow", "describe", started).path("headers").path("tenant").stringValue())
@@ -247,7 +249,7 @@ class ScheduleCommandsTest {
     String revision = json("schedule", "describe", "shared").path("revision").stringValue();
     assertThat(run("schedule", "describe", "shared")).contains("revision  " + revision);
     assertThat(run("schedule", "trigger", "shared", "--revision", revision))
-        .isEqualTo("shared is triggered\n");
+        .isEqualTo("shared is triggered\nA run was started.\n");
     assertFails(
         ExitCode.REFUSED,
         "modified or triggered after you read it",

@@ -58,6 +58,9 @@ class ClientCommandsTest {
     JsonNode result = run("workflow", "result", "bestellung/17", "--json").json();
     assertThat(result.path("status").stringValue()).isEqualTo("COMPLETED");
     assertThat(result.path("result").path("status").stringValue()).isEqualTo("shipped");
+    assertThat(
+            run("workflow", "start", "order-fulfilment", "bestellung/17", "--input", order).out())
+        .isEqualTo("bestellung/17 already has a run, so none was started\n");
 
     assertThat(run("workflow", "describe", "bestellung/17").out())
         .contains("order-fulfilment, version 1", "completed", "Zákazník", "checkpoints  13\n")

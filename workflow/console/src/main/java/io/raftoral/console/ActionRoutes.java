@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -67,6 +68,8 @@ final class ActionRoutes {
         Route.post("/runs/{id}/retry-step", this::retryStep).with("run"),
         Route.post("/runs/{id}/fail-step", this::failStep).with("run"),
         Route.post("/runs/{id}/complete-step", this::completeStep).with("run"),
+        Route.get("/runs/{id}/waiting-calls", call -> Json.ok(WaitingCall.of(client, call.path("id"))))
+            .requiring(Permission.OPERATE),
         Route.post("/runs/{id}/restart", this::restart).with("run"),
         Route.post("/runs/{id}", this::delete).withMethod("DELETE").with("run"),
         Route.post("/runs/{id}/replicas/retry", this::retry),
@@ -161,11 +164,17 @@ final class ActionRoutes {
             && options.delay().isZero()
             && start.queue() == null
             && !call.hasIdempotencyKey();
-    var _ =
-        client.start(
-            type, id, input, plain ? options : options.withRequestId(call.idempotencyKey()));
-    return Json.ok(new DoneView(true, command)).withHeaders(Map.of("Location", location));
+    StartOptions sent = plain ? options : options.withRequestId(call.idempotencyKey());
+    Optional<Boolean> isNew =
+        RunTargets.startsNewRun(client, id, () -> client.start(type, id, input, sent));
+    return Json.ok(new StartView(true, command, isNew.orElse(null)))
+        .withHeaders(Map.of("Location", location));
   }
+
+  private record StartView(
+      boolean done,
+      String command,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean started) {}
 
   private static String required(String field, @Nullable String value) {
     if (value == null || value.isEmpty()) {
@@ -293,6 +302,7 @@ final class ActionRoutes {
     String warning = "";
     if (call.dryRun()) {
       at = RunTargets.findWaitingCall(client, id, step, at);
+      var _ = RunTargets.previewResult(client, id, step, result);
     } else {
       warning = clientFor(call).completeStepJson(id, step, at, result, call.idempotencyKey());
     }

@@ -13,10 +13,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Applies one action to many runs concurrently, once each, and records the outcomes. */
@@ -135,7 +139,9 @@ final class Batch {
         stop();
       } catch (RaftoralException e) {
         Problem problem = Problem.of(e);
-        Result result = problem.status() == 504 ? Result.UNKNOWN : Result.REFUSED;
+        boolean hasMovedOn = head.task().hasMovedOn(client, head.workflows().get(index), e);
+        Result result =
+            problem.status() == 504 ? Result.UNKNOWN : hasMovedOn ? Result.SKIPPED : Result.REFUSED;
         record(
             new BatchFile.Line(index, result, problem.code(), problem.detail()),
             problem.retryable());
@@ -234,10 +240,11 @@ final class Batch {
     int done = counts.getOrDefault(Result.DONE, 0);
     int refused = counts.getOrDefault(Result.REFUSED, 0);
     int unknown = counts.getOrDefault(Result.UNKNOWN, 0);
+    int skipped = counts.getOrDefault(Result.SKIPPED, 0);
     State state =
         activeWorkers > 0
             ? State.RUNNING
-            : done + refused + unknown < results.length ? State.STOPPED : State.FINISHED;
+            : done + refused + unknown + skipped < results.length ? State.STOPPED : State.FINISHED;
     return new BatchView(
         head.batch(),
         head.task().action(),
@@ -246,6 +253,7 @@ final class Batch {
         done,
         refused,
         unknown,
+        skipped,
         pendingCount,
         head.leftOut(),
         head.asOf(),
@@ -254,6 +262,14 @@ final class Batch {
         head.by(),
         hidesValues ? head.task().withoutValue(command()) : command(),
         head.ratePerSecond());
+  }
+
+  /** Returns the workflows to which the action was applied. */
+  synchronized Set<String> done() {
+    return IntStream.range(0, results.length)
+        .filter(index -> results[index] == Result.DONE)
+        .mapToObj(head.workflows()::get)
+        .collect(Collectors.toCollection(HashSet::new));
   }
 
   private @Nullable String shownDetail(int index) {
@@ -305,6 +321,7 @@ final class Batch {
       int done,
       int refused,
       int unknown,
+      int skipped,
       int left,
       int leftOut,
       Instant asOf,
@@ -326,6 +343,8 @@ final class Batch {
       DONE,
       REFUSED,
       UNKNOWN,
+      /** The run no longer waited at the step. */
+      SKIPPED,
       WAITING
     }
 

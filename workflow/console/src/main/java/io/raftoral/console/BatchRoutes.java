@@ -17,6 +17,7 @@ import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.internal.access.Permission;
+import io.raftoral.workflow.internal.client.RunTargets;
 import io.raftoral.workflow.internal.support.ShellWords;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -57,11 +58,16 @@ final class BatchRoutes {
     return List.of(
         Route.get("/batches", _ -> Json.ok(new BatchView.All(batches.latest()))),
         Route.post("/batches", this::start),
-        Route.get("/batches/{batch}", call -> Json.ok(batches.find(call.path("batch")).view())),
+        Route.get("/batches/{batch}", this::describe, "stillFailing"),
         new Route("DELETE", "/batches/{batch}", Permission.OPERATE, this::stop, Set.of()),
         Route.post("/batches/{batch}/continue", this::resume),
         Route.get("/batches/{batch}/outcomes", this::outcomes, "outcome", "limit", "pageToken")
             .asBulkRead());
+  }
+
+  private HttpAnswer describe(Call call) {
+    Batch batch = batches.find(call.path("batch"));
+    return Json.ok(call.flag("stillFailing") ? RetryEffect.of(client, batch) : batch.view());
   }
 
   private record Start(
@@ -104,6 +110,10 @@ final class BatchRoutes {
             // Released programs may pass onlyIfSafe with a retry, which ignores it.
             action == BatchAction.RETRY_STEP ? start.skipWarned() : start.onlyIfSafe(),
             start.step());
+    Filters filter = start.filter();
+    if (action == BatchAction.RETRY_STEP && filter != null && call.dryRun()) {
+      RunTargets.requireUnpaused(client, filter::type);
+    }
     boolean skips = action == BatchAction.RETRY_STEP && Boolean.TRUE.equals(start.skipWarned());
     String groupCommand = groupCommand(start);
     String command =
@@ -127,6 +137,7 @@ final class BatchRoutes {
               action,
               State.PLANNED,
               total,
+              0,
               0,
               0,
               0,

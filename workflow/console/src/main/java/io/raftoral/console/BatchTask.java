@@ -4,8 +4,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RefusedException.RefusalDetail;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.client.RunTargets;
 import java.util.Locale;
 import java.util.Objects;
@@ -80,6 +83,7 @@ record BatchTask(
         }
       }
       case RETRY_STEP -> {
+        RunTargets.requireUnpaused(client, () -> client.describe(workflow).summary().type());
         if (!wasOpen) {
           return retryStep(client, workflow, key);
         }
@@ -115,6 +119,23 @@ record BatchTask(
           RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
     }
     return plan;
+  }
+
+  /** Whether an action on a step was refused only because the run no longer waits at that step. */
+  boolean hasMovedOn(RaftoralClient client, String workflow, RaftoralException failure) {
+    if (action != BatchAction.RETRY_STEP && action != BatchAction.FAIL_STEP
+        || !(failure instanceof RefusedException refused)
+        || refused.retryable()
+        || RefusalDetail.of(refused) != RefusalDetail.NONE) {
+      return false;
+    }
+    try {
+      RunStatus status = client.describe(workflow).summary().status();
+      return status == RunStatus.COMPLETED
+          || !status.ended() && refused.code() == RefusedException.Code.BAD_REQUEST;
+    } catch (RaftoralException unreadable) {
+      return false;
+    }
   }
 
   /** Whether the action ends runs, which releases their queue permits. */

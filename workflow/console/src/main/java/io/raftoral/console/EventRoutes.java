@@ -10,8 +10,10 @@ import io.raftoral.console.web.Problem;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
+import io.raftoral.workflow.PausedType;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatistics;
 import java.io.IOException;
@@ -24,6 +26,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,10 +46,13 @@ final class EventRoutes {
       List.of("cluster", "statistics", "activity", "batches");
   private static final long TICK_MS = 500;
 
+  /** The cluster counts as unavailable while a read takes longer than this. */
+  private static final long PATIENCE_MS = 4_000;
+
   /** The keep-alive interval. */
   private static final long KEEP_ALIVE_NS = Duration.ofSeconds(5).toNanos();
 
-  /** A run's polling interval is at least this multiple of the time that describing it takes. */
+  /** A run's polling interval is at least this multiple of the shorter of its last two reads. */
   private static final int INTERVAL_FACTOR = 20;
 
   /** How often a finished or unknown workflow is checked for a new run. */
@@ -54,6 +63,7 @@ final class EventRoutes {
   private final Memo<byte[]> cluster;
   private final Memo<byte[]> statistics;
   private final Memo<RunStatistics> seconds;
+  private final Memo<List<PausedType>> probe;
   private final AtomicInteger streams = new AtomicInteger();
 
   EventRoutes(RaftoralClient client, ClusterRoutes views, Batches batches) {
@@ -61,6 +71,8 @@ final class EventRoutes {
     this.batches = batches;
     cluster = new Memo<>(Duration.ofMillis(900), () -> Json.bytes(views.cluster()));
     statistics = new Memo<>(Duration.ofMillis(900), () -> Json.bytes(views.statistics()));
+    // Any cheap read that needs a majority would do.
+    probe = new Memo<>(Duration.ofSeconds(2), client::pausedTypes);
     seconds =
         new Memo<>(Duration.ofMillis(400), () -> client.statistics(Stream.MAX_MISSED_SECONDS));
   }
@@ -111,6 +123,7 @@ final class EventRoutes {
     /** What was sent last, by topic. */
     private final Map<String, byte[]> sent = new HashMap<>();
 
+    private boolean isUnavailable;
     private @Nullable Instant lastSecond;
     private long sentNs = System.nanoTime();
 
@@ -126,6 +139,7 @@ final class EventRoutes {
       // received something.
       write(": connected\n\n");
       while (true) {
+        checkAvailability();
         for (String topic : topics) {
           sendChangesOrError(
               topic,
@@ -153,6 +167,51 @@ final class EventRoutes {
           write(": still here\n\n");
         }
         pause();
+      }
+    }
+
+    /** Tells the subscriber whether the cluster responds, because the topics only stop changing. */
+    private void checkAvailability() throws IOException {
+      try {
+        var _ = await(probe::get);
+        if (isUnavailable) {
+          isUnavailable = false;
+          send("available", Json.bytes(Map.of()));
+        }
+      } catch (RaftoralException failed) {
+        sendUnavailable(failed);
+      }
+    }
+
+    private void sendUnavailable(RaftoralException cause) throws IOException {
+      isUnavailable = true;
+      send("unavailable", Json.bytes(Problem.of(cause)));
+    }
+
+    /** Reads on another thread, so that the stream stays alive while the cluster is unresponsive. */
+    private <T> T await(Supplier<T> read) throws IOException {
+      FutureTask<T> task = new FutureTask<>(read::get);
+      Thread.startVirtualThread(task);
+      try {
+        while (true) {
+          try {
+            return task.get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+          } catch (TimeoutException slow) {
+            sendUnavailable(
+                new RefusedException(
+                    RefusedException.Code.UNAVAILABLE,
+                    "the cluster does not respond; check that a majority of its nodes is running"));
+          }
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("the client disconnected, or the console is closing");
+      } catch (ExecutionException failed) {
+        throw failed.getCause() instanceof RuntimeException cause
+            ? cause
+            : new IllegalStateException(failed.getCause());
+      } finally {
+        task.cancel(true);
       }
     }
 
@@ -198,14 +257,11 @@ final class EventRoutes {
     /** Sends a topic's changes, or a single error event while it is unavailable. */
     private void sendChangesOrError(String topic, Supplier<List<byte[]>> view) throws IOException {
       try {
-        for (byte[] json : view.get()) {
+        for (byte[] json : await(view)) {
           sendIfNew(topic.startsWith("run ") ? "run" : topic, topic, json);
         }
         sent.remove("problem " + topic);
       } catch (RaftoralException e) {
-        if (Thread.currentThread().isInterrupted()) {
-          throw new InterruptedIOException("the client disconnected, or the console is closing");
-        }
         Problem problem = Problem.of(e);
         if (sent.put("problem " + topic, new byte[0]) == null) {
           send("problem", Json.bytes(problem));
@@ -238,6 +294,7 @@ final class EventRoutes {
   private final class WatchedRun {
     final String id;
     private long dueNs = System.nanoTime();
+    private long lastTookNs;
 
     WatchedRun(String id) {
       this.id = id;
@@ -252,7 +309,9 @@ final class EventRoutes {
       dueNs = beganNs + FINISHED_POLL_NS;
       RunDescription run = client.describe(id);
       if (!run.summary().status().ended()) {
-        dueNs = System.nanoTime() + INTERVAL_FACTOR * (System.nanoTime() - beganNs);
+        long tookNs = System.nanoTime() - beganNs;
+        dueNs = System.nanoTime() + INTERVAL_FACTOR * Math.min(tookNs, lastTookNs);
+        lastTookNs = tookNs;
       }
       return Json.bytes(
           new RunChange(RunView.of(run), run.activities().stream().map(DoingView::of).toList()));

@@ -141,6 +141,7 @@ final class JournalRoutes {
               Instant.now(),
               limit,
               Objects.requireNonNullElse(call.text("find"), ""));
+      timeline.setActions(run.actions());
       if (first != null) {
         timeline.add(first);
       }

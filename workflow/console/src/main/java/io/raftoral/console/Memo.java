@@ -15,6 +15,7 @@ final class Memo<T> {
   private final long maxAgeNs;
   private @Nullable T value;
   private long dueNs;
+  private long lastTookNs;
 
   Memo(Duration maxAge, Supplier<T> source) {
     this.source = source;
@@ -29,7 +30,9 @@ final class Memo<T> {
       cachedValue = source.get();
       value = cachedValue;
       long nowNs = System.nanoTime();
-      dueNs = nowNs + Math.max(maxAgeNs, INTERVAL_FACTOR * (nowNs - beganNs));
+      // One slow read, as during an election, does not show that the view is expensive.
+      dueNs = nowNs + Math.max(maxAgeNs, INTERVAL_FACTOR * Math.min(nowNs - beganNs, lastTookNs));
+      lastTookNs = nowNs - beganNs;
     }
     return cachedValue;
   }

@@ -13,8 +13,9 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
-import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.internal.client.ProtocolSchedules;
+import io.raftoral.workflow.internal.client.ScheduleStarts;
+import io.raftoral.workflow.internal.client.ScheduleStarts.Report;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -30,9 +31,6 @@ import tools.jackson.databind.JsonNode;
 final class ScheduleRoutes {
   private static final int DEFAULT_UPCOMING = 5;
   private static final int MAX_UPCOMING = 100;
-
-  /** The maximum number of runs in a backfill. */
-  private static final int MAX_BACKFILL = 1000;
 
   private final RaftoralClient client;
 
@@ -71,28 +69,37 @@ final class ScheduleRoutes {
         .with("revision");
   }
 
+  private record StartsView(int started, int buffered, int existing, String summary) {
+    static @Nullable StartsView of(Report report) {
+      ScheduleStarts starts = report.starts();
+      return starts == null
+          ? null
+          : new StartsView(
+              starts.started(), starts.buffered(), starts.existing(), starts.summary());
+    }
+  }
+
   private record Triggered(
-      boolean done, String command, @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning) {}
+      boolean done,
+      String command,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable StartsView starts,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning) {}
 
   private HttpAnswer trigger(Call call) {
     String id = call.path("schedule");
-    String warning = "";
-    if (!call.dryRun()) {
-      if (schedules(call) instanceof ProtocolSchedules cluster) {
-        warning = cluster.trigger(id, call.idempotencyKey());
-      } else {
-        schedules(call).trigger(id);
-      }
-    }
-    return Json.ok(
-        new Triggered(
-            !call.dryRun(), Shell.withRevision("schedule trigger", call).about(id), warning));
+    Report report =
+        call.dryRun()
+            ? new Report(null, "")
+            : ScheduleStarts.trigger(schedules(call), id, call.idempotencyKey());
+    String command = Shell.withRevision("schedule trigger", call).about(id);
+    return Json.ok(new Triggered(!call.dryRun(), command, StartsView.of(report), report.warning()));
   }
 
   /** Returns the schedule API, conditional on the caller's expected revision if there is one. */
-  private Schedules schedules(Call call) {
+  private ProtocolSchedules schedules(Call call) {
     String revision = call.text("revision");
-    return revision == null ? client.schedules() : client.schedules().ifUnchanged(revision);
+    return (ProtocolSchedules)
+        (revision == null ? client.schedules() : client.schedules().ifUnchanged(revision));
   }
 
   private HttpAnswer list(Call call) {
@@ -208,6 +215,7 @@ final class ScheduleRoutes {
       boolean done,
       String command,
       List<Instant> times,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable StartsView starts,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning) {}
 
   private HttpAnswer backfill(Call call) {
@@ -216,37 +224,18 @@ final class ScheduleRoutes {
     if (range.from() == null || range.before() == null) {
       throw ProblemException.badRequest("the body needs \"from\" and \"before\"");
     }
-    List<Instant> times =
-        backfillTimes(client.schedules().describe(id), range.from(), range.before());
-    String warning = client.schedules().backfillWarning(id, range.from()).orElse("");
-    if (!call.dryRun()) {
-      if (schedules(call) instanceof ProtocolSchedules cluster) {
-        warning = cluster.backfillWithWarning(id, range.from(), range.before());
-      } else {
-        schedules(call).backfill(id, range.from(), range.before());
-      }
-    }
+    List<Instant> times = schedules(call).backfillTimes(id, range.from(), range.before());
+    Report report =
+        call.dryRun()
+            ? new Report(null, client.schedules().backfillWarning(id, range.from()).orElse(""))
+            : ScheduleStarts.backfill(client, schedules(call), id, range.from(), range.before());
     String command =
         Shell.withRevision("schedule backfill", call)
             .option("from", range.from().toString())
             .option("to", range.before().toString())
             .about(id);
-    return Json.ok(new Backfilled(!call.dryRun(), command, times, warning));
-  }
-
-  private static List<Instant> backfillTimes(
-      ScheduleDescription schedule, Instant from, Instant before) {
-    Instant now = Instant.now();
-    List<Instant> times =
-        times(schedule.timing(), schedule.options(), from.minusMillis(1))
-            .takeWhile(time -> time.isBefore(before) && (from.isAfter(now) || !time.isAfter(now)))
-            .limit(MAX_BACKFILL + 1)
-            .toList();
-    if (times.size() > MAX_BACKFILL) {
-      throw ProblemException.badRequest(
-          "there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");
-    }
-    return times;
+    return Json.ok(
+        new Backfilled(!call.dryRun(), command, times, StartsView.of(report), report.warning()));
   }
 
   record ScheduleView(

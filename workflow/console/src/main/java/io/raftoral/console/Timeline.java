@@ -1,8 +1,10 @@
 package io.raftoral.console;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.raftoral.console.web.Json;
 import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.RunAction;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunSummary;
 import java.time.Duration;
@@ -75,6 +77,8 @@ public final class Timeline {
    */
   private final NavigableMap<Long, Instant> epochStarts = new TreeMap<>();
 
+  private List<RunAction> actions = List.of();
+
   /** The parsing state of one branch. */
   private static final class BranchState {
     /** The time of the branch's last entry. */
@@ -88,6 +92,9 @@ public final class Timeline {
      * to handlers if that timer is a backoff. Otherwise they have ended its wait.
      */
     boolean isTimerInDoubt;
+
+    /** Whether an operator has supplied the outcome of the next effect entry. */
+    boolean isSupplied;
 
     /** Attempts of one effect, of which all have failed so far. */
     final List<Bar> attempts = new ArrayList<>();
@@ -119,6 +126,11 @@ public final class Timeline {
     Instant end = run.endedAt() == null ? now : run.endedAt();
     // Cluster time may be slightly ahead of the local clock.
     to = end.isBefore(run.startedAt()) ? run.startedAt() : end;
+  }
+
+  /** Sets the operators' actions, which show the steps that were completed without a backoff. */
+  void setActions(List<RunAction> ofRun) {
+    actions = ofRun;
   }
 
   /** Adds the next entry, in journal order. */
@@ -239,6 +251,12 @@ public final class Timeline {
     }
     branch.pauses.clear();
     branch.timer = null;
+    branch.isSupplied |=
+        actions.stream()
+            .anyMatch(action ->
+                action.kind().equals("complete-step")
+                    && action.about().equals(entry.name())
+                    && action.at().equals(entry.time()));
     branch.attempts.add(bar(Kind.EFFECT, entry, operationStart(branch, entry), state(entry)));
     if (state(entry) == State.DONE) {
       endEffect(branch);
@@ -246,8 +264,13 @@ public final class Timeline {
   }
 
   private void endEffect(BranchState branch) {
-    int count = branch.attempts.size();
-    if (count > 0) {
+    boolean isSupplied =
+        branch.isSupplied
+            && !branch.attempts.isEmpty()
+            && branch.attempts.getLast().state() == State.DONE;
+    // A supplied result is recorded like an attempt, but nothing was executed.
+    int count = branch.attempts.size() - (isSupplied ? 1 : 0);
+    if (!branch.attempts.isEmpty()) {
       Bar first = branch.attempts.getFirst();
       Bar last = branch.attempts.getLast();
       add(
@@ -263,9 +286,10 @@ public final class Timeline {
               null,
               last.detail(),
               first.key(),
-              first.input()));
+              first.input(),
+              isSupplied));
     }
-    for (int i = 0; count > 1 && i < count; i++) {
+    for (int i = 0; branch.attempts.size() > 1 && i < count; i++) {
       Bar one = branch.attempts.get(i);
       add(
           new Bar(
@@ -280,14 +304,17 @@ public final class Timeline {
               null,
               one.detail(),
               one.key(),
-              null));
+              null,
+              false));
     }
     branch.attempts.clear();
+    branch.isSupplied &= !isSupplied;
     branch.pauses.forEach(this::add);
     branch.pauses.clear();
   }
 
   private void timer(BranchState branch, HistoryEntry fired) {
+    branch.isSupplied = fired.value().contains(" supplied the result of ");
     HistoryEntry set = branch.timer;
     branch.timer = null;
     branch.isTimerInDoubt = false;
@@ -337,7 +364,8 @@ public final class Timeline {
             ended.name(),
             detail(ended),
             null,
-            null));
+            null,
+            false));
   }
 
   /**
@@ -383,7 +411,8 @@ public final class Timeline {
         null,
         detail(entry),
         entry.key().isEmpty() ? null : entry.key(),
-        entry.input().isEmpty() ? null : Values.cut(entry.input(), INPUT_CHARS));
+        entry.input().isEmpty() ? null : Values.cut(entry.input(), INPUT_CHARS),
+        false);
   }
 
   /** Distinguishes a value, which is JSON, from a failure, which is a stack trace. */
@@ -454,7 +483,8 @@ public final class Timeline {
                 null,
                 null,
                 null,
-                null)));
+                null,
+                false)));
     List<Bar> shown = new ArrayList<>(bars);
     shown.sort(Comparator.comparing(Bar::from).thenComparing(Bar::branch));
     return new TimelineView(
@@ -481,7 +511,8 @@ public final class Timeline {
             child,
             detail(entry),
             null,
-            null));
+            null,
+            false));
   }
 
   /**
@@ -542,5 +573,6 @@ public final class Timeline {
       @Nullable String child,
       @Nullable String detail,
       @Nullable String key,
-      @Nullable String input) {}
+      @Nullable String input,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean supplied) {}
 }

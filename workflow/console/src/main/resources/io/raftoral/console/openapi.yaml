@@ -153,6 +153,8 @@ paths:
         | `run` | `RunChange` | when a subscribed run changes, at most twice a second |
         | `batch` | `Batch` | while it is running, at most twice a second |
         | `problem` | `Problem` | when a topic is temporarily unavailable; the topic resumes automatically |
+        | `unavailable` | `Problem` | while the cluster does not respond, as without a majority; all topics may be stale |
+        | `available` | `{}` | when it responds again |
       parameters:
         - name: topic
           in: query
@@ -641,13 +643,31 @@ paths:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Problem"}
 
+  /runs/{id}/waiting-calls:
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get:
+      tags: [actions]
+      operationId: listWaitingCalls
+      summary: List up to 100 calls that `complete-step` can complete
+      responses:
+        "200":
+          description: The calls that wait for a retry, or are held by a pause
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [calls]
+                properties:
+                  calls: {type: array, items: {$ref: "#/components/schemas/WaitingCall"}}
+        default: {$ref: "#/components/responses/Problem"}
+
   /runs/{id}/complete-step:
     parameters: [{$ref: "#/components/parameters/id"}]
     post:
       tags: [actions]
       operationId: completeStep
       summary: Supply the result of a side effect or task that waits for a retry
-      description: The step's code does not run again, so a `transactions.once` in it writes no rows. A dry run finds the call, but does not check the result.
+      description: The step's code does not run again, so a `transactions.once` in it writes no rows. A dry run finds the call, and checks the result if `waiting-calls` shows its type.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
@@ -776,6 +796,8 @@ paths:
       tags: [batches]
       operationId: getBatch
       summary: Get a batch's progress
+      parameters:
+        - {name: stillFailing, in: query, description: "Also count the retried runs that still fail, which searches the index", schema: {type: boolean}}
       responses:
         "200":
           description: Its counts
@@ -820,7 +842,7 @@ paths:
         - name: outcome
           in: query
           description: Only runs with this outcome
-          schema: {type: string, enum: [DONE, REFUSED, UNKNOWN, WAITING]}
+          schema: {type: string, enum: [DONE, REFUSED, UNKNOWN, SKIPPED, WAITING]}
         - {$ref: "#/components/parameters/limit"}
         - {$ref: "#/components/parameters/pageToken"}
       responses:
@@ -1962,6 +1984,7 @@ components:
         to: {type: [string, "null"], format: date-time, description: "Null while it is open"}
         state: {type: string, enum: [done, failed, open]}
         attempt: {type: [integer, "null"]}
+        supplied: {type: boolean, description: "Whether an operator has supplied the result. `attempt` counts only executed attempts"}
         child: {type: [string, "null"], description: "Id of the child run"}
         detail: {type: [string, "null"], description: "The start of the outcome or error"}
         key: {type: [string, "null"], description: "A side effect's operation key, which all its attempts share; for an attempt, its idempotency key"}
@@ -2117,6 +2140,29 @@ components:
         keyWarning: {type: string, description: "For `retry-step`: which ancestor has continued after the failure, and may repeat the step with a new operation key"}
         upcoming: {type: array, items: {type: string, format: date-time}, description: "For the dry run of a schedule: up to five future due times"}
         warning: {type: string, description: "For a schedule's trigger: why it started no run"}
+        started: {type: boolean, description: "For a start without an update: false if the ID already had a run, which the request has found"}
+        starts: {$ref: "#/components/schemas/ScheduleStarts"}
+
+    ScheduleStarts:
+      type: object
+      description: What a trigger or backfill has done. Absent for a dry run, and if the schedule could not be read afterwards
+      required: [started, buffered, existing, summary]
+      properties:
+        started: {type: integer}
+        buffered: {type: integer, description: "Runs that wait for the schedule's previous run"}
+        existing: {type: integer, description: "Due times that already had a run, or were buffered"}
+        summary: {type: string, description: "The same as a sentence"}
+
+    WaitingCall:
+      type: object
+      required: [step, call, at]
+      properties:
+        step: {type: string}
+        call: {type: string, description: "Identifies the call within its run, through all its attempts"}
+        at: {type: string, description: "For `complete-step`. It changes with each attempt"}
+        key: {type: string, description: "The operation key; absent before the first attempt"}
+        input: {type: string, description: "The start of the recorded input"}
+        resultType: {type: string, description: "The Java type or `void`, if a `@SideEffect` method of the workflow class declares it"}
 
     StepCompleted:
       type: object
@@ -2231,6 +2277,8 @@ components:
         done: {type: integer}
         refused: {type: integer, description: "Runs for which the action was not applied"}
         unknown: {type: integer, description: "Runs for which the request timed out"}
+        skipped: {type: integer, description: "Runs that no longer waited at the step to retry or fail, for example because they have recovered"}
+        stillFailing: {type: integer, description: "On request: the runs counted in `done` that have a failing step now, or have failed since"}
         left: {type: integer, description: "The number of runs that resuming the batch would process"}
         leftOut: {type: integer, description: "Workflows that were skipped because only an earlier run matches, which has since been restarted, continued as new or replaced; or because they stopped matching after the dry run"}
         ratePerSecond: {type: number, description: "Absent if the batch has no rate limit"}
@@ -2251,7 +2299,7 @@ components:
       required: [workflow, outcome]
       properties:
         workflow: {type: string}
-        outcome: {type: string, enum: [DONE, REFUSED, UNKNOWN, WAITING]}
+        outcome: {type: string, enum: [DONE, REFUSED, UNKNOWN, SKIPPED, WAITING]}
         code: {type: [string, "null"], description: "The error code, as in `Problem`"}
         detail: {type: [string, "null"]}
 
@@ -2445,4 +2493,5 @@ components:
         done: {type: boolean}
         command: {type: string}
         times: {type: array, items: {type: string, format: date-time}, description: "Due times in the range; those that already have a run start none"}
+        starts: {$ref: "#/components/schemas/ScheduleStarts"}
         warning: {type: string, description: "Present if runs in the range may have expired, and so would be executed again, or if the schedule's queue has rejected runs"}

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -96,6 +97,18 @@ class FailoverTest {
       await()
           .atMost(TIMEOUT)
           .until(() -> console.get("/runs?status=COMPLETED").json().get("runs").size() == 1);
+    }
+  }
+
+  @Test
+  void theEventStreamSaysThatTheMajorityIsLost() throws Exception {
+    RaftoralNode survivor = node(awaitLeader());
+    try (TestConsole console = TestConsole.beside(survivor, survivor.client());
+        Stream<String> lines = console.lines("/events?topic=batches")) {
+      nodes.values().stream().filter(node -> !node.equals(survivor)).forEach(RaftoralNode::kill);
+
+      assertThat(lines.filter(line -> line.startsWith("event: ")).findFirst())
+          .contains("event: unavailable");
     }
   }
 

@@ -100,6 +100,7 @@ class RouteAccessTest {
       POST /runs/{id}/updates/{name}: operator service
       GET /runs/{id}/variables/{name}: operator reader service
       GET /runs/{id}/variables/{name}/changes: operator reader service
+      GET /runs/{id}/waiting-calls: operator
       GET /schedules: operator reader service
       DELETE /schedules/{schedule}: operator
       GET /schedules/{schedule}: operator reader service

@@ -36,6 +36,9 @@ public final class ProtocolSchedules implements Schedules {
   /** The cluster moves a trigger's time by about this much at most, to give its run a new ID. */
   private static final long MAX_TRIGGER_SHIFT_MS = 1_000;
 
+  /** The maximum number of runs in a backfill. */
+  private static final int MAX_BACKFILL = 1_000;
+
   private final Function<Request, Answer> sender;
   private final Payloads payloads;
 
@@ -146,6 +149,30 @@ public final class ProtocolSchedules implements Schedules {
     return Stream.of(expired, droppedWarning(id, from.toEpochMilli(), to.toEpochMilli()))
         .flatMap(Optional::stream)
         .collect(Collectors.joining("; "));
+  }
+
+  /** Returns the due times that a backfill of this range covers. */
+  public List<Instant> backfillTimes(String id, Instant from, Instant to) {
+    ScheduleDescription schedule = describe(id);
+    Instant now = Instant.now();
+    List<Instant> times =
+        Stream.iterate(
+                schedule.timing().next(from.minusMillis(1), schedule.options()),
+                Objects::nonNull,
+                time -> schedule.timing().next(time, schedule.options()))
+            .takeWhile(time -> time.isBefore(to) && (from.isAfter(now) || !time.isAfter(now)))
+            .limit(MAX_BACKFILL + 1)
+            .toList();
+    if (times.size() > MAX_BACKFILL) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");
+    }
+    return times;
+  }
+
+  Schedule.Progress progress(String id) {
+    return fetch(id).getFirst().progress();
   }
 
   /** Reads which times of a committed backfill or trigger the schedule's queue has rejected. */

@@ -1,14 +1,21 @@
 package io.raftoral.workflow.internal.client;
 
 import io.raftoral.workflow.LaterSignals;
+import io.raftoral.workflow.PausedType;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.wire.Request;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Binds the requests of operator tools to the run that they have inspected. */
 public final class RunTargets {
@@ -69,6 +76,65 @@ public final class RunTargets {
               refused.code(), "workflow \"" + id + "\" was not retried: the selected run has ended")
           : refused;
     }
+  }
+
+  /** Returns a workflow's latest run; null if it has none. */
+  static @Nullable RunSummary latestRun(RaftoralClient client, String id) {
+    try {
+      return client.describe(id).summary();
+    } catch (RefusedException refused) {
+      if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
+        return null;
+      }
+      throw refused;
+    }
+  }
+
+  /**
+   * Sends a start, and returns whether it has created a run, as opposed to finding one that existed
+   * before. Empty if the caller may not read runs.
+   */
+  public static Optional<Boolean> startsNewRun(
+      RaftoralClient client, String id, Supplier<WorkflowHandle<?>> start) {
+    RunSummary before;
+    try {
+      before = latestRun(client, id);
+    } catch (RaftoralException unreadable) {
+      if (unreadable instanceof RefusedException refused && refused.retryable()) {
+        throw refused;
+      }
+      var _ = start.get();
+      return Optional.empty();
+    }
+    long run = start.get().startedRun();
+    return Optional.of(before == null || before.status().ended() && run > before.run());
+  }
+
+  /**
+   * Refuses to retry a group while its type is paused. The pause would hold the attempts, and then
+   * release them together instead of at the group's rate.
+   */
+  public static void requireUnpaused(RaftoralClient client, Supplier<@Nullable String> type) {
+    for (PausedType paused : client.pausedTypes()) {
+      if (!paused.isResuming() && paused.type().equals(type.get())) {
+        throw new RefusedException(
+            RefusedException.Code.UNAVAILABLE,
+            "workflow type "
+                + paused.type()
+                + " is paused, so its steps cannot be retried; resume the type first, with a rate for its held steps");
+      }
+    }
+  }
+
+  /**
+   * Checks a result without completing the step, and returns the step's result type: {@code void},
+   * or empty if only the run's code knows it.
+   *
+   * @param json null to check nothing
+   */
+  public static String previewResult(
+      RaftoralClient client, String id, String step, @Nullable String json) {
+    return client instanceof ProtocolClient protocol ? protocol.previewResult(id, step, json) : "";
   }
 
   /** Returns the position of the call that {@code completeStep} would complete. */

@@ -547,6 +547,12 @@ public sealed interface Request {
      */
     public record Response(boolean completed, long run, String at, boolean inDoubt) {}
 
+    /** The request ID of a lookup that asks for a {@link Preview}. */
+    public static final String PREVIEW_ID = "#raftoral.preview";
+
+    /** The step's result type, and why the value does not fit it; null if unknown or none. */
+    public record Preview(@Nullable String resultType, @Nullable String problem) {}
+
     public boolean isLookup() {
       return run == ANY_RUN || at.isEmpty();
     }

@@ -1,0 +1,279 @@
+package io.raftoral.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/** A response says what the request has done, not merely that it was accepted. */
+@Timeout(120)
+@ParameterizedClass
+@ValueSource(booleans = {false, true})
+class ReportedOutcomesTest {
+  public record Receipt(String id, long cents) {}
+
+  public interface Bank {
+    Receipt book(String account);
+  }
+
+  @DistributedWorkflow(name = "order")
+  public static class Order {
+    private final Bank bank;
+
+    public Order(Bank bank) {
+      this.bank = bank;
+    }
+
+    public String run(String account) {
+      return switch (account) {
+        case "free" -> "paid";
+        case "twice" -> charge("a").id() + charge("b").id();
+        case "split" ->
+            String.join("", Workflow.all(List.of("a", "b"), part -> charge(part).id()));
+        default -> charge(account).id();
+      };
+    }
+
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1, thenWait = true))
+    Receipt charge(String account) {
+      return bank.book(account);
+    }
+  }
+
+  private final Owners owners;
+  private final Set<String> repaired = ConcurrentHashMap.newKeySet();
+  private TestConsole console;
+
+  ReportedOutcomesTest(boolean everyNode) {
+    owners = everyNode ? Owners.EVERY_NODE : Owners.LEADER;
+  }
+
+  private Receipt book(String account) {
+    if (!repaired.contains(account)) {
+      throw new IllegalStateException("504");
+    }
+    return new Receipt(account, 1);
+  }
+
+  @BeforeEach
+  void startNode(@TempDir Path data) {
+    RaftoralNode node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(data)
+            .owners(owners)
+            .register(Order.class, (Bank) this::book)
+            .start();
+    console = TestConsole.beside(node, node.client());
+  }
+
+  @AfterEach
+  void stopNode() {
+    console.close();
+  }
+
+  private JsonNode awaitJson(String path, Predicate<JsonNode> condition) {
+    return await().atMost(Duration.ofMinutes(1)).until(() -> console.get(path).json(), condition);
+  }
+
+  private JsonNode awaitCalls(String id, int count) {
+    return awaitJson("/runs/" + id + "/waiting-calls", all -> all.path("calls").size() == count)
+        .get("calls");
+  }
+
+  private boolean start(String id, String account, String again) {
+    String body = "{\"type\": \"order\", \"id\": \"%s\", \"input\": \"%s\", \"again\": \"%s\"}";
+    return console.post("/runs", body.formatted(id, account, again)).json().get("started").asBoolean();
+  }
+
+  private String result(String id) {
+    return console.client().handle(id, String.class).result();
+  }
+
+  private TestConsole.Reply complete(String id, JsonNode call, String result, boolean dryRun) {
+    return console.post(
+        "/runs/" + id + "/complete-step?dryRun=" + dryRun,
+        "{\"step\": \"charge\", \"at\": %s, \"result\": %s}".formatted(call.get("at"), result));
+  }
+
+  @Test
+  void aStartSaysWhetherItHasCreatedARun() {
+    assertThat(start("finished", "free", "NEVER")).isTrue();
+    assertThat(result("finished")).isEqualTo("paid");
+    assertThat(start("finished", "free", "NEVER")).isFalse();
+    assertThat(start("finished", "free", "IF_FAILED")).isFalse();
+    assertThat(start("finished", "free", "IF_ENDED")).isTrue();
+
+    assertThat(start("open", "x", "IF_ENDED")).isTrue();
+    assertThat(start("open", "x", "IF_ENDED")).isFalse();
+  }
+
+  @Test
+  void aTriggerAndABackfillCountTheRunsThatStartWaitOrExist() {
+    for (String overlap : List.of("SKIP", "ALLOW")) {
+      String path = "/schedules/" + overlap;
+      String body = "{\"type\": \"order\", \"input\": \"x\", \"cron\": \"0 0 29 2 *\", \"overlap\": \"%s\"}";
+      assertThat(console.send("PUT", path, body.formatted(overlap)).status()).isEqualTo(200);
+      boolean waits = overlap.equals("SKIP");
+
+      assertThat(summary(console.post(path + "/trigger", null, "Idempotency-Key", "k")))
+          .isEqualTo("A run was started");
+      assertThat(summary(console.post(path + "/trigger", null, "Idempotency-Key", "k")))
+          .isEqualTo("No run was started");
+      assertThat(summary(console.post(path + "/trigger", null)))
+          .startsWith(waits ? "No run was started; 1 run waits for" : "A run was started");
+
+      String range = "{\"from\": \"2015-01-01T00:00:00Z\", \"before\": \"2025-01-01T00:00:00Z\"}";
+      assertThat(summary(console.post(path + "/backfill", range)))
+          .startsWith(waits ? "No run was started; 3 runs wait for" : "3 runs were started");
+      assertThat(summary(console.post(path + "/backfill", range)))
+          .isEqualTo("No run was started; 3 due times already had a run");
+    }
+  }
+
+  private static String summary(TestConsole.Reply reply) {
+    return reply.json().at("/starts/summary").asString();
+  }
+
+  @Test
+  void aBatchOfRetriesTellsRecoveredRunsFromThoseThatStillFail() {
+    for (String id : List.of("broken", "fixed", "recovered")) {
+      start(id, id, "NEVER");
+      awaitCalls(id, 1);
+    }
+    repaired.addAll(List.of("fixed", "recovered"));
+    console.client().retryStep("recovered", "charge", "by itself");
+    assertThat(result("recovered")).isEqualTo("recovered");
+
+    String batch =
+        retry("\"ids\": [\"broken\", \"fixed\", \"recovered\"], \"ratePerSecond\": 100");
+
+    assertThat(counts(batch)).containsExactly(2, 0, 1, 0);
+    assertThat(result("fixed")).isEqualTo("fixed");
+    awaitJson(batch + "?stillFailing=true", view -> view.path("stillFailing").asInt(0) == 1);
+    assertThat(console.get(batch + "/outcomes?outcome=SKIPPED").json().findValuesAsString("workflow"))
+        .containsExactly("recovered");
+  }
+
+  @Test
+  void aBatchOfRetriesIsRefusedDuringAPauseAndCanBeResumedAfterIt() {
+    start("a", "a", "NEVER");
+    awaitCalls("a", 1);
+    console.client().pauseType("order");
+    repaired.add("a");
+
+    assertThat(
+            console
+                .post(
+                    "/batches?dryRun=true",
+                    "{\"action\": \"RETRY_STEP\", \"filter\": {\"type\": \"order\"}}")
+                .body())
+        .contains("workflow type order is paused");
+    String batch = retry("\"ids\": [\"a\"]");
+    assertThat(counts(batch)).containsExactly(0, 1, 0, 1);
+    assertThat(console.client().describe("a").activities())
+        .allMatch(activity -> activity.kind().equals("retry"));
+
+    console.client().resumeType("order");
+    assertThat(console.post(batch + "/continue", null).status()).isEqualTo(202);
+    assertThat(result("a")).isEqualTo("a");
+  }
+
+  private String retry(String selection) {
+    String body = "{\"action\": \"RETRY_STEP\", " + selection + "}";
+    return "/batches/" + console.post("/batches", body).json().get("batch").asString();
+  }
+
+  /** Returns the finished batch's done, refused, skipped and remaining runs. */
+  private List<Integer> counts(String batch) {
+    JsonNode view = awaitJson(batch, each -> each.get("state").asString().equals("FINISHED"));
+    return List.of("done", "refused", "skipped", "left").stream()
+        .map(name -> view.get(name).asInt())
+        .toList();
+  }
+
+  @Test
+  void aPreviewRefusesTheResultsThatTheRunWouldRefuse() {
+    start("a", "a", "NEVER");
+    JsonNode call = awaitCalls("a", 1).get(0);
+    assertThat(call.get("resultType").asString()).isEqualTo(Receipt.class.getTypeName());
+
+    for (String wrong :
+        List.of(
+            "null",
+            "7",
+            "{\"id\": \"r\"}",
+            "{\"id\": \"r\", \"cents\": \"many\"}",
+            "{\"id\": \"r\", \"cents\": 1, \"tip\": 1}")) {
+      TestConsole.Reply preview = complete("a", call, wrong, true);
+      assertThat(preview.status()).as(wrong).isEqualTo(400);
+      assertThat(complete("a", call, wrong, false).json().get("detail").asString())
+          .endsWith(preview.json().get("detail").asString());
+    }
+    assertThat(complete("a", call, "{\"id\": \"r\", \"cents\": 1}", true).status()).isEqualTo(200);
+    assertThat(awaitCalls("a", 1).get(0)).isEqualTo(call);
+  }
+
+  @Test
+  void aCallKeepsItsIdentityThroughAttemptsAndItsSuppliedResultIsNoAttempt() {
+    start("a", "twice", "NEVER");
+    JsonNode first = awaitCalls("a", 1).get(0);
+    console.client().retryStep("a", "charge", "again");
+    JsonNode retried = awaitCallAfter(first);
+    assertThat(retried.get("call")).isEqualTo(first.get("call"));
+    assertThat(retried.get("key")).isEqualTo(first.get("key"));
+
+    assertThat(complete("a", retried, "{\"id\": \"r\", \"cents\": 1}", false).status()).isEqualTo(200);
+
+    assertThat(awaitCallAfter(retried).get("call")).isNotEqualTo(first.get("call"));
+    assertThat(console.get("/runs/a/timeline?find=charge").json().get("bars").valueStream())
+        .map(bar ->
+            bar.get("kind").asString()
+                + " "
+                + bar.get("attempt")
+                + " "
+                + bar.get("state").asString()
+                + (bar.has("supplied") ? " supplied" : ""))
+        .containsExactlyInAnyOrder(
+            "effect 2 done supplied", "attempt 1 failed", "attempt 2 failed", "effect 1 failed");
+  }
+
+  private JsonNode awaitCallAfter(JsonNode earlier) {
+    return awaitJson(
+            "/runs/a/waiting-calls",
+            all -> all.at("/calls/0/at").isString() && !all.at("/calls/0/at").equals(earlier.get("at")))
+        .at("/calls/0");
+  }
+
+  @Test
+  void eachListedCallOfOneStepCanBeCompleted() {
+    start("a", "split", "NEVER");
+    JsonNode calls = awaitCalls("a", 2);
+    for (int i = 0; i < 2; i++) {
+      String result = "{\"id\": \"" + i + "\", \"cents\": 1}";
+      assertThat(complete("a", calls.get(i), result, false).status()).isEqualTo(200);
+    }
+    assertThat(result("a")).isEqualTo("01");
+  }
+}
