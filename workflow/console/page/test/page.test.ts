@@ -560,7 +560,7 @@ task(
       assert.ok(await start.isDisabled());
       await page.getByLabel('even if they have run before').check();
       await start.click();
-      await sees(page, 'The runs were started');
+      await sees(page, 'A run was started; 1 run waits');
     }),
   '#/schedule/nightly-report',
 );

@@ -12,13 +12,16 @@ import { ConflictNotice } from './conflict';
 import { usePolling } from './queues';
 import { StepField, waitingSteps } from './step';
 
+/** Each refresh reads the run's journal. */
+const REFRESH_MS = 5_000;
+
 /** Supplies a step's result. The chosen call stays chosen while it makes further attempts, and a later call never replaces it. */
 export function CompleteStepDialog({ run, onClose }: { run: Run; onClose: () => void }): JSX.Element {
   const steps = waitingSteps(run);
   const [step, setStep] = useState(steps[0] ?? '');
   const list = async (signal?: AbortSignal): Promise<WaitingCall[]> =>
     (await get<{ calls: WaitingCall[] }>(['runs', run.workflow, 'waiting-calls'], {}, signal)).calls.filter(one => one.step === step);
-  const waiting = usePolling('calls ' + step, list);
+  const waiting = usePolling('calls ' + step, list, REFRESH_MS);
   const calls = waiting.data ?? [];
   const [call, setCall] = useState<WaitingCall | null>(null);
   /** The position that was sent last. A repeated request needs it after the call has stopped waiting. */

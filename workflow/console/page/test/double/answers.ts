@@ -515,6 +515,8 @@ function schedules(cluster: Cluster, call: Call, id: string, what: string): unkn
     cluster.paused[what === 'pause' ? 'add' : 'delete'](id);
   }
   const times = what === 'backfill' ? [data.iso(data.BEGIN - 86_400_000), data.iso(data.BEGIN - 3_600_000)] : undefined;
-  const starts = what === 'trigger' && !call.dryRun && { started: 1, buffered: 0, existing: 0, summary: 'A run was started' };
+  const waits = times === undefined ? '' : "; 1 run waits for the schedule's previous run to finish";
+  const starts = (what === 'trigger' || what === 'backfill') &&
+    !call.dryRun && { started: 1, buffered: waits === '' ? 0 : 1, existing: 0, summary: 'A run was started' + waits };
   return { done: !call.dryRun, command: 'raftoral schedule ' + what + ' ' + id, ...(starts && { starts }), ...(times && { times }), ...(call.method === 'PUT' && call.dryRun && { upcoming: all[0]!.upcoming }) };
 }

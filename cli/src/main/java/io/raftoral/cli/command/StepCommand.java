@@ -60,9 +60,17 @@ abstract class StepCommand implements Callable<Integer> {
         return new Decision(
             false, "was not retried (dry run)", RunTargets.previewRetry(cluster, id, step));
       }
+      boolean isHeld =
+          cluster.pausedTypes().stream()
+              .anyMatch(paused ->
+                  !paused.isResuming()
+                      && paused.type().equals(cluster.describe(id).summary().type()));
       return new Decision(
           true,
-          "retries " + (step.isEmpty() ? "its failed step" : step) + " with the same operation key",
+          "retries "
+              + (step.isEmpty() ? "its failed step" : step)
+              + " with the same operation key"
+              + (isHeld ? ", but only when its paused type is resumed" : ""),
           RunTargets.retryStep(cluster, id, step, requestId));
     }
   }
