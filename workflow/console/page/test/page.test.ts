@@ -817,7 +817,7 @@ task(
     await page.getByRole('button', { name: 'Backfill…' }).click();
     await page.getByLabel('From').last().fill('2026-12-01T06:00');
     await page.getByRole('button', { name: 'Start the runs for 2 times' }).click();
-    await sees(page, 'The runs were started');
+    await sees(page, 'A run was started; 1 run waits');
     assert.match(double.changes.at(-1)!, /"from":"2026-12-01T05:00:00.000Z"/, 'the form has the time zone of the reader');
     await page.getByRole('button', { name: 'Edit…' }).click();
     await page.getByLabel('Cron expression (minute').fill('30 7 * * *');
