@@ -41,7 +41,7 @@ record WaitingCall(
     try (Stream<HistoryEntry> journal = client.history(id, run.summary().run())) {
       journal.forEach(entry -> {
         List<Attempt> ofBranch = attempts.get(entry.branch());
-        if (ofBranch != null && List.of("effect", "cancelled").contains(entry.kind())) {
+        if (ofBranch != null && List.of("effect", "cancel").contains(entry.kind())) {
           ofBranch.add(
               new Attempt(entry.position(), entry.key(), Values.cut(entry.input(), INPUT_CHARS)));
         }
