@@ -174,6 +174,32 @@ class TypePauseTest {
     assertThat(client.pausedTypes()).isEmpty();
   }
 
+  /** The stopped process's requests stay in the pause queue until its permits time out. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHeldStepCountsOnceAfterARestart(boolean everyNode) {
+    Owners owners = everyNode ? Owners.EVERY_NODE : Owners.LEADER;
+    order =
+        type(
+            ORDER,
+            (context, _) -> context.all(List.of(1, 2), _ -> charge(context).call()).toString());
+    cluster = VirtualCluster.of(3).register(order).owners(owners).open();
+    client = cluster.client();
+    client.pauseType(ORDER);
+    var _ = start(3);
+    elapse(ofSeconds(1));
+    assertThat(heldSteps()).isEqualTo(6);
+
+    cluster.restart(cluster.killOwner("w0"));
+    for (int seconds = 0; seconds < 120; seconds += 3) {
+      elapse(ofSeconds(3));
+      assertThat(heldSteps()).as("after %d s", seconds).isEqualTo(seconds <= 6 ? 6 : 4);
+      if (seconds == 6) {
+        client.terminate("w0", "no longer wanted");
+      }
+    }
+  }
+
   @ParameterizedTest
   @EnumSource
   void anAttemptInFlightFinishesAndTheNextStepIsHeld(Step step) {

@@ -926,13 +926,17 @@ public sealed class StateReader permits StateWriter {
   /** Whether a side effect has kept a position or a permit of a queue while its run slept. */
   public boolean hasParkedWaiter(RunInfo info, String queue, String effect) {
     RunHead head = headOrNull(info.slot(), info.run());
-    return head != null
-        && head.parkedWaiters().stream()
-            .map(number -> get(keys.permitRequest(QueueKeys.PARKED_HOLDER, number)))
-            .filter(Objects::nonNull)
-            .map(stored -> RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored))
-            .anyMatch(waiter ->
-                waiter.getEntry().getQueue().equals(queue) && waiter.getEffect().equals(effect));
+    return head != null && parkedWaiters(head, queue, effect) > 0;
+  }
+
+  long parkedWaiters(RunHead head, String queue, String effect) {
+    return head.parkedWaiters().stream()
+        .map(number -> get(keys.permitRequest(QueueKeys.PARKED_HOLDER, number)))
+        .filter(Objects::nonNull)
+        .map(stored -> RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored))
+        .filter(waiter ->
+            waiter.getEntry().getQueue().equals(queue) && waiter.getEffect().equals(effect))
+        .count();
   }
 
   /**
@@ -1022,7 +1026,7 @@ public sealed class StateReader permits StateWriter {
         queue.getDraining(),
         Instant.ofEpochMilli(
             queue.hasPause() ? queue.getPause().getSinceMs() : queue.getCreatedMs()),
-        queue.getWaiting(),
+        queue.hasPause() ? HeldSteps.count(this, queue) : queue.getWaiting(),
         queue.getRunning(),
         queue.getBegun(),
         RecentStarts.decode(queue).perSecond(queue.getCreatedMs(), nowMs),
