@@ -26,16 +26,23 @@ final class Csv {
   /** Put before the name of a searchable value if another column has that name. */
   private static final String VALUE_PREFIX = "values.";
 
-  /**
-   * Matches strings that a spreadsheet would evaluate as a formula or convert to a number, such as
-   * {@code 0815}, {@code 1E5} or a card number.
-   */
-  private static final Pattern NEEDS_ESCAPING =
-      Pattern.compile(
-          "[=+\\-@\\t\\r\\n].*|\\s+[=+\\-@].*|0\\d+|\\d{16,}|\\d+[eE]\\d+", Pattern.DOTALL);
+  /** Matches strings that a spreadsheet would evaluate, or whose apostrophe it might remove. */
+  private static final Pattern FORMULA = Pattern.compile("['\\t\\r\\n]|\\s*[=+\\-@]");
 
-  /** The numeric precision of spreadsheets. */
-  private static final int MAX_DIGITS = 15;
+  /** The words that may be part of a number, amount, date or time. */
+  private static final Pattern NUMERIC_WORD =
+      Pattern.compile(
+          "(?i)[etz]|[ap]m|jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|july?|aug(ust)?"
+              + "|sep(t|tember)?|oct(ober)?|nov(ember)?|dec(ember)?"
+              + "|(mon|tues?|wed(nes)?|thu(rs)?|fri|sat(ur)?|sun)(day)?");
+
+  private static final Pattern WORD = Pattern.compile("\\p{L}+");
+
+  /** Matches the integers that a spreadsheet shows as they were written. */
+  private static final Pattern PLAIN_INTEGER = Pattern.compile("0|[1-9]\\d{0,10}");
+
+  /** Matches numbers whose whole part exceeds the 15 digits that spreadsheets keep. */
+  private static final Pattern LONG_NUMBER = Pattern.compile("-?\\d{16}");
 
   private final List<String> searchable;
 
@@ -99,12 +106,21 @@ final class Csv {
       return "";
     }
     JsonNode value = Json.MAPPER.readTree(json);
-    return value.isString() || json.length() > MAX_DIGITS ? text(value.asString()) : json;
+    return value.isString() ? text(value.asString()) : LONG_NUMBER.matcher(json).lookingAt() ? text(json) : json;
   }
 
   /** Formats a string, with a leading apostrophe if a spreadsheet would otherwise interpret it. */
   static String text(@Nullable String value) {
-    return value == null ? "" : NEEDS_ESCAPING.matcher(value).matches() ? "'" + value : value;
+    return value == null ? "" : isInterpreted(value) ? "'" + value : value;
+  }
+
+  /** Separators depend on the reader's locale, so digits with any punctuation count as a number. */
+  private static boolean isInterpreted(String text) {
+    return FORMULA.matcher(text).lookingAt()
+        || text.matches("(?i)\\s*(true|false)\\s*")
+        || text.chars().anyMatch(Character::isDigit)
+            && !PLAIN_INTEGER.matcher(text).matches()
+            && WORD.matcher(text).results().allMatch(word -> NUMERIC_WORD.matcher(word.group()).matches());
   }
 
   private static String line(Stream<String> fields) {

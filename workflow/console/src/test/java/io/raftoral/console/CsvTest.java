@@ -41,14 +41,32 @@ class CsvTest {
         "=HYPERLINK(\"http://x\")\nmore",
         "0815",
         "12345678901234567890",
-        "1E5"
+        "1E5",
+        "1.10",
+        "1,000",
+        "1.5E3",
+        "1e-3",
+        " 0815",
+        "4711 ",
+        "1 000,50 €",
+        "(5)",
+        "50%",
+        "1/2",
+        "123456789012",
+        "2027-03-01",
+        "2027-03-01T08:30:00",
+        "8:30 PM",
+        "MAR1",
+        "Monday, March 1, 2027",
+        "true",
+        "'quoted"
       })
   void valuesThatASpreadsheetWouldInterpretAreEscaped(String value) {
     assertThat(Csv.text(value)).isEqualTo("'" + value);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"order-4711", "4711", "0", "", "Größe \"XL\", rot", "1 = 1", "a\nb"})
+  @ValueSource(strings = {"order-4711", "4711", "0", "", "Größe \"XL\", rot", "a = 1", "March", "a\nb"})
   void otherValuesStayAsTheyAre(String value) {
     assertThat(Csv.text(value)).isEqualTo(value);
   }
