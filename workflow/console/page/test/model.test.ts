@@ -126,7 +126,8 @@ describe('Summaries', () => {
 
   test('show the message of an error without its package', () => {
     assert.equal(briefError('com.shop.Bank$Declined: no funds at shop.Example.com'), 'Declined: no funds at shop.Example.com');
-    assert.equal(briefError('io.raftoral.workflow.SideEffectFailedException: effect pay failed: java.lang.IllegalStateException: 503'), 'pay: IllegalStateException: 503');
+    assert.equal(briefError('io.raftoral.workflow.SideEffectFailedException: effect pay failed: java.lang.IllegalStateException: 503'), 'pay failed: java.lang.IllegalStateException: 503');
+    assert.equal(briefError('java.lang.ClassCastException: shop.example.Order: not a shop.example.Cart'), 'ClassCastException: shop.example.Order: not a shop.example.Cart');
     assert.equal(briefError('Terminated: fraud'), 'Terminated: fraud');
   });
 

@@ -72,6 +72,7 @@ const OUTAGE: FailingGroup = {
   sampleMessage: '<b>refused</b>',
   sampleAttempt: 11,
   maxAttempts: 30,
+  messages: [{ text: '<b>refused</b>', count: 39, where: [] }],
 };
 
 /** Opens the overview with these failing steps, and returns its health section. */
@@ -95,6 +96,29 @@ task('The overview shows a group of failing steps, and retries only that group',
   const { filter, step } = (await preview).postDataJSON() as BatchStart;
   assert.deepEqual([filter?.type, filter?.where, step], [OUTAGE.type, [OUTAGE.where], 'charge']);
 });
+
+task(
+  'A group whose messages differ shows each of them, and retries only the chosen one',
+  async page => {
+    const message = (text: string, count: number) => ({
+      text,
+      count,
+      where: ['#failing="charge: java.net.ConnectException"', `#failingMessage="charge: java.net.ConnectException: ${text}"`],
+    });
+    const messages = [message('HTTP 503', 36), message('HTTP 400', 3)];
+    const health = await overviewWith(page, [{ ...OUTAGE, sampleMessage: 'HTTP 503', messages }]);
+    const items = health.getByRole('list', { name: 'Messages' }).getByRole('listitem');
+    assert.deepEqual(await items.getByRole('link').allTextContents(), ['36 × HTTP 503', '3 × HTTP 400']);
+    const link = new URLSearchParams((await items.last().getByRole('link').getAttribute('href'))!.split('?')[1]);
+    assert.deepEqual(link.getAll('where'), messages[1]!.where);
+    const preview = page.waitForRequest(/batches\?dryRun/);
+    await items.last().getByRole('button', { name: 'Retry these…' }).click();
+    const { filter, step } = (await preview).postDataJSON() as BatchStart;
+    assert.deepEqual([filter?.type, filter?.where, step], [OUTAGE.type, messages[1]!.where, 'charge']);
+  },
+  '#/',
+  { width: 1366, height: 657 },
+);
 
 task('The offer to retry all waiting runs says when they have different causes', async page => {
   const rejected = { ...OUTAGE, failureType: 'shop.Rejected', where: '#failing=charge: shop.Rejected', count: 1, waiting: 1 };

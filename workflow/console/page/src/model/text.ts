@@ -77,10 +77,11 @@ export function bytes(size: number): string {
 }
 
 /**
- * Shortens an error by removing packages, outer classes and the wrapper of a side effect's failure.
+ * Shortens an error by removing its class's package and the wrapper of a side effect's failure. Only the start is removed, so that a
+ * search for the shown text finds the error.
  */
 export function briefError(error: string): string {
-  return error.replace(/(?<![\w$.])(?:[a-z_][\w$]*\.)*(?:[A-Z]\w*\$)*(?=[A-Z]\w*(?::|$))/g, '').replace(/^SideEffectFailedException: effect (.+?) failed: /, '$1: ');
+  return error.replace(/^(?:[a-z_][\w$]*\.)*(?:[A-Z]\w*\$)*(?=[A-Z]\w*(?::|$))/, '').replace(/^SideEffectFailedException: effect (?=.+ failed: )/, '');
 }
 
 /** Returns a class's simple name. */

@@ -54,6 +54,7 @@ export function FailingSteps({ groups }: { groups: FailingGroup[] }): JSX.Elemen
 function Row({ group }: { group: FailingGroup }): JSX.Element {
   const polls = group.polling === group.count;
   const limit = group.maxAttempts ?? null;
+  const differ = (group.messages?.length ?? 0) > 1;
   return (
     <tr>
       <th scope="row">
@@ -77,7 +78,8 @@ function Row({ group }: { group: FailingGroup }): JSX.Element {
         <strong class={polls ? '' : 'bad-text'} title={group.failureType}>
           <Text value={simpleName(group.failureType)} max={80} />
         </strong>{' '}
-        <Text value={group.sampleMessage} max={300} />
+        {differ ? <Messages group={group} /> : <Text value={group.sampleMessage} max={300} />}
+        {!differ && isSampled(group) && group.count > 1 && <span class="muted"> (other steps may have other messages)</span>}
         {group.sampleAttempt > 0 && (
           <div class="muted">
             <a href={address(['run', group.sampleWorkflow])}>
@@ -92,6 +94,31 @@ function Row({ group }: { group: FailingGroup }): JSX.Element {
         <RetryAll label="Retry group…" filter={{ type: group.type, where: [group.where] }} step={group.step} />
       </td>
     </tr>
+  );
+}
+
+/** Whether some of a group's messages are rare, unread or encrypted. */
+function isSampled(group: FailingGroup): boolean {
+  return (group.messages ?? []).reduce((sum, one) => sum + one.count, 0) < group.count;
+}
+
+/** Lists a group's messages, which may need different repairs. */
+function Messages({ group }: { group: FailingGroup }): JSX.Element {
+  return (
+    <>
+      with different messages:
+      <ul class="plain" aria-label="Messages">
+        {group.messages?.map(({ text, count: steps, where }) => (
+          <li key={text}>
+            <a href={address(['runs'], { type: group.type, where })}>
+              {isSampled(group) && 'at least '}
+              <strong>{count(steps)}</strong> × <Text value={text === '' ? '(no message)' : text} max={300} />
+            </a>{' '}
+            <RetryAll label="Retry these…" filter={{ type: group.type, where }} step={group.step} />
+          </li>
+        ))}
+      </ul>
+    </>
   );
 }
 

@@ -97,6 +97,11 @@ final class FailingCommand implements Callable<Integer> {
       screen.line(
           "  sample  " + oneLine(group.sampleWorkflowId() + ", " + attempt(group) + message));
     }
+    if (group.messages().size() > 1) {
+      long counted = group.messages().stream().mapToLong(FailingStepGroup.Message::count).sum();
+      String label = "  message " + (counted < group.count() ? "at least " : "");
+      group.messages().forEach(each -> screen.line(label + each.count() + " × " + oneLine(each.text())));
+    }
     if (id == null) {
       String type = " --type " + ShellWords.printable(group.workflowType());
       screen.line(
@@ -105,13 +110,16 @@ final class FailingCommand implements Callable<Integer> {
               + " --where "
               + ShellWords.printable("#failing=" + cause),
           Tone.FAINT);
-      screen.line(
-          "  retry   raftoral workflow retry-steps"
-              + type
-              + " --failing "
-              + ShellWords.printable(cause)
-              + " --rate 1/1s",
-          Tone.FAINT);
+      String retry =
+          "  retry   raftoral workflow retry-steps" + type + " --failing " + ShellWords.printable(cause);
+      if (group.messages().size() > 1) {
+        for (FailingStepGroup.Message each : group.messages()) {
+          String message = " --message=" + ShellWords.printable(each.text());
+          screen.line(retry + message + " --rate 1/1s", Tone.FAINT);
+        }
+      } else {
+        screen.line(retry + " --rate 1/1s", Tone.FAINT);
+      }
     }
   }
 
@@ -124,8 +132,8 @@ final class FailingCommand implements Callable<Integer> {
     ObjectNode json = Json.object();
     ArrayNode array = json.putArray("groups");
     for (FailingStepGroup group : groups) {
-      array
-          .addObject()
+      ObjectNode row = array.addObject();
+      row
           .put("type", group.workflowType())
           .put("step", group.step())
           .put("failureType", group.failureType())
@@ -138,6 +146,12 @@ final class FailingCommand implements Callable<Integer> {
           .put("sampleMessage", group.sampleMessage())
           .put("sampleAttempt", group.sampleAttempt())
           .put("maxAttempts", group.maxAttempts() == 0 ? null : group.maxAttempts());
+      ArrayNode messages = row.putArray("messages");
+      for (FailingStepGroup.Message message : group.messages()) {
+        ArrayNode where =
+            messages.addObject().put("text", message.text()).put("count", message.count()).putArray("where");
+        message.filter().variables().forEach(each -> where.add(each.variable() + "=" + each.json()));
+      }
     }
     return json;
   }

@@ -119,8 +119,8 @@ final class ListCommand implements Callable<Integer> {
       names = "--where",
       paramLabel = "VARIABLE=JSON",
       description =
-          "Only runs whose replicated variable or searchable value matches. A value that is not valid JSON is"
-              + " treated as a string. Also supports !=, <, <=, > and >=; quote them for the shell: 'cents>=1000'."
+          "Only runs whose replicated variable or searchable value matches. A value needs no quotes, and is"
+              + " read as the kind of value that the run has. Also supports !=, <, <=, > and >=; quote them for the shell: 'cents>=1000'."
               + " May be repeated.")
   private List<String> where = List.of();
 

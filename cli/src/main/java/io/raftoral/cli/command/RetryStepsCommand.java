@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -56,6 +57,12 @@ final class RetryStepsCommand implements Callable<Integer> {
       paramLabel = "'STEP: CLASS'",
       description = "The step and its exception class, as workflow failing shows them.")
   private String group = "";
+
+  @Option(
+      names = "--message",
+      paramLabel = "TEXT",
+      description = "Only the steps with this message, as workflow failing shows it.")
+  private @Nullable String message;
 
   @Option(
       names = "--rate",
@@ -139,14 +146,16 @@ final class RetryStepsCommand implements Callable<Integer> {
 
   /** Returns the run numbers by workflow ID. */
   private Map<String, Long> select(RaftoralClient cluster) {
-    RunSearch search =
-        RunSearch.ALL
-            .withOrder(RunSearch.Order.OLDEST)
-            .withFilter(
-                RunFilter.ALL
-                    .withType(type)
-                    .where(RunSearch.FAILING, Comparison.EQUAL, SearchValues.ofText(group))
-                    .withPageSize(RunFilter.MAX_PAGE_SIZE));
+    RunFilter filter =
+        RunFilter.ALL
+            .withType(type)
+            .where(RunSearch.FAILING, Comparison.EQUAL, SearchValues.ofText(group))
+            .withPageSize(RunFilter.MAX_PAGE_SIZE);
+    if (message != null) {
+      String value = SearchValues.ofText(group + ": " + message);
+      filter = filter.where(RunSearch.FAILING_MESSAGE, Comparison.EQUAL, value);
+    }
+    RunSearch search = RunSearch.ALL.withOrder(RunSearch.Order.OLDEST).withFilter(filter);
     Map<String, Long> runs = new LinkedHashMap<>();
     for (RunMatches page = cluster.search(search); ; page = cluster.search(search.after(page))) {
       page.matches().forEach(match -> runs.put(match.run().workflowId(), match.run().run()));

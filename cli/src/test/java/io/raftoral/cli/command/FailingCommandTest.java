@@ -73,6 +73,8 @@ class FailingCommandTest {
                     .call());
             throw new IllegalStateException("undo");
           });
+      case "400", "503" ->
+          throwing(context, "book", new IOException("HTTP " + kind)).withRetry(DAILY).call();
       default ->
           throwing(context, "charge", new NullPointerException("no\n\033[2Jaddress"))
               .withRetry(DAILY)
@@ -137,6 +139,45 @@ class FailingCommandTest {
         .doesNotContain("charge");
     assertThat(workflow("failing", "unknown").out()).isEqualTo("no failing steps\n");
     assertThat(workflow("failing", "absent").exitCode()).isNotEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void differentMessagesOfOneClassAreShownAndRetriedSeparately() {
+    List<String> ids = List.of("400", "503");
+    try {
+      for (String id : ids) {
+        var _ = node.client().start(ORDER, id, id);
+        await().atMost(Duration.ofMinutes(1)).until(() -> attempt(id) == 1);
+      }
+      assertThat(workflow("failing").out())
+          .contains("message 1 × HTTP 400\n  message 1 × HTTP 503\n", "--message='HTTP 503'");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() ->
+              assertThat(
+                      workflow(
+                              "retry-steps",
+                              "--type=order",
+                              "--failing=book: java.io.IOException",
+                              "--message=HTTP 503")
+                          .out())
+                  .startsWith("Retried 1 of 1 run"));
+      await().atMost(Duration.ofMinutes(1)).until(() -> attempt("503") > 1);
+      assertThat(attempt("400")).isOne();
+    } finally {
+      ids.forEach(id -> node.client().terminate(id, "done"));
+    }
+  }
+
+  private int attempt(String id) {
+    return node.client().failingSteps(id).stream().mapToInt(FailingStepGroup::sampleAttempt).sum();
+  }
+
+  @Test
+  void aBoundThatCannotBeComparedIsRefusedWithTheCause() {
+    CommandResult refused = workflow("list", "--where", "#attention>5");
+    assertThat(refused.exitCode()).isNotEqualTo(ExitCode.OK);
+    assertThat(refused.err()).contains("5 cannot be compared with text");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import java.time.Instant;
+import java.util.List;
 
 /**
  * The failing steps that share a workflow type, a name and an exception class; see {@link
@@ -23,6 +24,8 @@ import java.time.Instant;
  *     operator; 0 if there is no limit, or it is unknown. It rises when an operator retries a
  *     waiting step
  * @param filter a filter for the runs that have one of the steps
+ * @param messages the five most frequent messages, except encrypted ones. Only a sample of a large
+ *     group is read, so their counts may add up to less than {@code count}
  */
 public record FailingStepGroup(
     String workflowType,
@@ -36,7 +39,17 @@ public record FailingStepGroup(
     String sampleMessage,
     int sampleAttempt,
     int maxAttempts,
-    RunFilter filter) {
+    RunFilter filter,
+    List<Message> messages) {
+  /**
+   * The steps of a group that last failed with one message.
+   *
+   * @param text the start of the message. If the group has more than five, {@code #} replaces IDs
+   *     and all numbers except HTTP error statuses
+   * @param filter a filter for the runs that have such a step
+   */
+  public record Message(String text, long count, RunFilter filter) {}
+
   @Override
   public String toString() {
     return count + " × step " + step + " of " + workflowType + ": " + failureType;

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param endedBefore the latest end time, exclusive
  * @param parent the workflow ID of the parent
  * @param text a case-insensitive substring of the workflow ID or of a {@linkplain
- *     WorkflowType#withSearchable search attribute}
+ *     WorkflowType#withSearchable search attribute}. A space at either end stands for a word
+ *     boundary
  * @param failure a substring of the error or reason of a run that ended without a result; see
  *     {@link #withFailure}
  * @param dueBefore selects open runs that are waiting for a time before this one, earliest first
@@ -53,6 +54,12 @@ public record RunSearch(
    * condition holds if it holds for any of them. See {@link FailingStepGroup#filter}.
    */
   public static final String FAILING = "#failing";
+
+  /**
+   * Narrows {@link #FAILING} to one message, as {@code "STEP: EXCEPTION_CLASS: MESSAGE"}. It is not
+   * indexed, and supports only equality. See {@link FailingStepGroup.Message#filter}.
+   */
+  public static final String FAILING_MESSAGE = "#failingMessage";
 
   /**
    * The built-in search attribute of runs that may have left work half done. Its value is {@link

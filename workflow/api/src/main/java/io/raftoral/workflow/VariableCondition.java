@@ -4,9 +4,10 @@ package io.raftoral.workflow;
  * A condition on a replicated variable, for filtering runs; see {@link RunFilter#where}. A run that
  * never assigned the variable matches no condition on it.
  *
- * @param json the value to compare with, as JSON. Comparison is by value, so 1 equals 1.0. Numbers,
- *     zoned times, durations and other strings are ordered; values of different kinds are neither
- *     less nor greater than each other
+ * @param json the value to compare with, as JSON. It is read as the kind of value that a run has,
+ *     so 4711 equals 4711.0 and the string "4711", and times are compared as instants in any zone.
+ *     If it cannot be, as "tomorrow" for a time, the search is refused; an equality only if it
+ *     finds nothing
  */
 public record VariableCondition(String variable, Comparison comparison, String json) {
 

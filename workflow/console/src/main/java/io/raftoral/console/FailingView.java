@@ -25,7 +25,19 @@ record FailingView(
     String sampleWorkflow,
     String sampleMessage,
     int sampleAttempt,
-    @Nullable Integer maxAttempts) {
+    @Nullable Integer maxAttempts,
+    List<MessageView> messages) {
+
+  record MessageView(String text, long count, List<String> where) {
+    static MessageView of(FailingStepGroup.Message message) {
+      return new MessageView(
+          message.text(),
+          message.count(),
+          message.filter().variables().stream()
+              .map(each -> each.variable() + "=" + each.json())
+              .toList());
+    }
+  }
 
   record Page(List<FailingView> groups, String command) {}
 
@@ -55,6 +67,7 @@ record FailingView(
         group.sampleWorkflowId(),
         group.sampleMessage(),
         group.sampleAttempt(),
-        group.maxAttempts() == 0 ? null : group.maxAttempts());
+        group.maxAttempts() == 0 ? null : group.maxAttempts(),
+        group.messages().stream().map(MessageView::of).toList());
   }
 }

@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -90,7 +91,7 @@ final class RunRoutes {
           search,
           "text/csv; charset=utf-8",
           table.head(),
-          match -> table.of(RunView.of(match), match.values()));
+          match -> table.of(RunView.whole(match), match.values()));
     }
     return call.wantsLines()
         ? lines(
@@ -98,7 +99,7 @@ final class RunRoutes {
             search,
             "application/x-ndjson",
             new byte[0],
-            match -> Json.line(RunView.of(match)))
+            match -> Json.line(RunView.whole(match)))
         : Json.ok(
             RunsView.of(
                 page,
@@ -162,7 +163,10 @@ final class RunRoutes {
             // Another node may serve this page.
             requireComplete(search, next);
             for (RunMatches.Match match : next.matches()) {
-              sink.write(line.apply(match));
+              Optional<RunMatches.Match> whole = WholeRuns.of(client, match);
+              if (whole.isPresent()) {
+                sink.write(line.apply(whole.get()));
+              }
             }
             if (next.nextPageToken().isEmpty()) {
               return;
@@ -273,15 +277,22 @@ final class RunRoutes {
       @JsonRawValue @Nullable String values) {
 
     static RunView of(RunDescription run) {
-      String type = run.failureType();
-      String message = run.failureMessage();
-      String error =
-          type == null ? "" : message == null || message.isEmpty() ? type : type + ": " + message;
-      return of(run.summary(), run.parent(), error, null);
+      return of(run.summary(), run.parent(), Values.cut(errorOf(run), MAX_ERROR_CHARS), null);
     }
 
     static RunView of(RunMatches.Match found) {
+      String error = Values.cut(found.failure(), MAX_ERROR_CHARS);
+      return of(found.run(), found.parent(), error, object(found.values()));
+    }
+
+    static RunView whole(RunMatches.Match found) {
       return of(found.run(), found.parent(), found.failure(), object(found.values()));
+    }
+
+    static String errorOf(RunDescription run) {
+      String type = run.failureType();
+      String message = run.failureMessage();
+      return type == null ? "" : message == null || message.isEmpty() ? type : type + ": " + message;
     }
 
     private static RunView of(
@@ -298,7 +309,7 @@ final class RunRoutes {
           parent.isEmpty() ? null : parent,
           run.activity() == null ? null : DoingView.of(run.activity()),
           run.successor() == 0 ? null : run.successor(),
-          error.isEmpty() ? null : Values.cut(error, MAX_ERROR_CHARS),
+          error.isEmpty() ? null : error,
           values);
     }
 

@@ -235,7 +235,8 @@ paths:
         A page is full unless it is the last one, or `where` has scanned very many runs: then `examined` is the number scanned, and
         `nextPageToken` continues the scan. With `Accept: application/x-ndjson` all matches are streamed as they are found, one run per
         line, without pagination; stop reading when you have enough. With `Accept: text/csv` the response is a table for spreadsheets: strings
-        are never interpreted as formulas, and searchable values have columns. A value whose name is already a column, such as `status`,
+        that would be read as a formula, number or date get a leading apostrophe, and searchable values have columns. Both formats have
+        whole values and errors, which a page shortens. A value whose name is already a column, such as `status`,
         gets the heading `values.status`.
       parameters:
         - {$ref: "#/components/parameters/type"}
@@ -1229,14 +1230,14 @@ components:
     text:
       name: text
       in: query
-      description: Only runs whose ID or a searchable value contains this string, ignoring case
+      description: Only runs whose ID or a searchable value contains this string, ignoring case. A space at either end stands for a word boundary
       schema: {type: string}
     failure:
       name: failure
       in: query
       description: |
         Only runs that ended without a result and whose error, cancellation reason or termination reason contains this string. Case
-        is ignored. A number matches only the same number, and `#` matches any number or hexadecimal ID.
+        is ignored, and the exception class may have its package. A number matches only the same number, and `#` matches any number or hexadecimal ID.
       schema: {type: string}
     startedFrom:
       name: startedFrom
@@ -1285,7 +1286,8 @@ components:
       in: query
       description: |
         Only runs whose replicated variable or searchable value satisfies a comparison such as `cents>=1000`. Also `=`, `!=`, `<`, `<=`, `>`. A value
-        that is not JSON is treated as a string. May be repeated up to 16 times. A name that no type declares searchable requires a scan of
+        needs no quotes, and is read as the kind of value that the run has. One that cannot be compared is refused with 400.
+        May be repeated up to 16 times. A name that no type declares searchable requires a scan of
         the runs; otherwise only runs of the declaring types are searched.
       schema: {type: array, maxItems: 16, items: {type: string}}
       explode: true
@@ -1704,6 +1706,18 @@ components:
         sampleMessage: {type: string}
         sampleAttempt: {type: integer, description: "The last failed attempt; 0 if it is unknown"}
         maxAttempts: {type: [integer, "null"], description: "The attempt after which the sample fails or waits for an operator"}
+        messages:
+          type: array
+          description: |
+            The five most frequent messages, except encrypted ones. Only a sample of a large group is read, so the counts may add up to less
+            than the group's.
+          items:
+            type: object
+            required: [text, count, where]
+            properties:
+              text: {type: string, description: "If the group has more than five messages, `#` replaces IDs and all numbers except HTTP error statuses"}
+              count: {type: integer, format: int64}
+              where: {type: array, items: {type: string}, description: "With `type`, selects the runs that have this message"}
 
     RunWarnings:
       type: array

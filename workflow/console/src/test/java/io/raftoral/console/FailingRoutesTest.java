@@ -104,6 +104,12 @@ class FailingRoutesTest {
           .contains(mayDecrypt ? "card 4242" : "encrypted (key k1");
       assertThat(console.get(where(group.get("where").asString())).json().get("total").asInt())
           .isEqualTo(2);
+      assertThat(group.get("messages")).isEmpty();
+      assertThat(
+              console
+                  .get(where("#failingMessage=charge: java.net.SocketException: card 4242"))
+                  .body())
+          .contains("failure messages are encrypted");
       assertThat(console.get("/failing-steps?workflow=b").json().at("/groups/0/count").asInt())
           .isOne();
       assertThat(console.get("/failing-steps?workflow=c").status()).isEqualTo(404);

@@ -20,6 +20,8 @@ final class FailingGroupCodec {
 
   private static FailingStepGroup decode(FailingGroups.Group group) {
     String value = SearchValues.ofFailingStep(group.getStep(), group.getFailureType());
+    RunFilter filter =
+        RunFilter.ALL.withType(group.getType()).where(RunSearch.FAILING, Comparison.EQUAL, value);
     return new FailingStepGroup(
         group.getType(),
         group.getStep(),
@@ -32,6 +34,17 @@ final class FailingGroupCodec {
         group.getMessage(),
         group.getAttempt(),
         group.getMaxAttempts(),
-        RunFilter.ALL.withType(group.getType()).where(RunSearch.FAILING, Comparison.EQUAL, value));
+        filter,
+        group.getMessagesList().stream().map(each -> decode(group, filter, each)).toList());
+  }
+
+  private static FailingStepGroup.Message decode(
+      FailingGroups.Group group, RunFilter filter, FailingGroups.MessageCount message) {
+    String value =
+        SearchValues.ofFailingStep(group.getStep(), group.getFailureType() + ": " + message.getText());
+    return new FailingStepGroup.Message(
+        message.getText(),
+        message.getCount(),
+        filter.where(RunSearch.FAILING_MESSAGE, Comparison.EQUAL, value));
   }
 }

@@ -53,6 +53,11 @@ public final class SearchValues {
     return ofText(step + ": " + failureType);
   }
 
+  /** Whether JSON is a string that {@link #ofText} has shortened. */
+  public static boolean isShortened(String json) {
+    return json.startsWith("\"") && SHORTENED.matcher(text(json)).matches();
+  }
+
   private static boolean isLong(String text) {
     return text.codePointCount(0, text.length()) > MAX_CHARS;
   }
@@ -74,7 +79,11 @@ public final class SearchValues {
    */
   public static JsonMatch matching(VariableCondition condition) {
     JsonMatch match = matchingScalar(condition);
-    return condition.variable().equals(RunSearch.FAILING) ? match.orAnyElement() : match;
+    boolean isMessage = condition.variable().equals(RunSearch.FAILING_MESSAGE);
+    if (isMessage && !match.isEquality()) {
+      throw new IllegalArgumentException("a message can only be selected with =");
+    }
+    return isMessage || condition.variable().equals(RunSearch.FAILING) ? match.orAnyElement() : match;
   }
 
   private static JsonMatch matchingScalar(VariableCondition condition) {

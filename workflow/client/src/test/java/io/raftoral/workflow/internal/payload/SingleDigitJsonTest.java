@@ -75,7 +75,7 @@ class SingleDigitJsonTest {
         case NOTHING -> json -> readOrRefuse(payloads, json);
         case FIELDS -> json -> payloads.checkFields("a number", Integer.class, json);
         case SEARCH_VALUE -> SearchValues::of;
-        case CONDITION -> positive::matches;
+        case CONDITION -> positive::decide;
       };
     }
 

@@ -106,6 +106,11 @@ class EncryptedSearchTest {
     assertThat(found(RunSearch.ALL.withFilter(where("tenant", "red")))).isEmpty();
     assertThat(found(RunSearch.ALL.withText("without"))).containsExactly("without-header");
     assertThat(found(RunSearch.ALL.withFailure("IllegalState"))).hasSize(2);
+    assertThat(found(RunSearch.ALL.withFailure("java.lang.IllegalStateException"))).hasSize(2);
+    for (String failure : List.of("java.lang.IllegalStateException: card", "shop.Illegal")) {
+      assertRejected(
+          () -> client.search(RunSearch.ALL.withFailure(failure)), "failure messages are encrypted");
+    }
   }
 
   @Test

@@ -33,7 +33,8 @@ public final class EncryptedFields {
     return refusal(failure.getMessage() + ". Repair the store, or narrow the search to other runs");
   }
 
-  static RefusedException failureMessage() {
+  /** The error for a search that depends on an encrypted failure message. */
+  public static RefusedException failureMessage() {
     return refusal(
         "failure messages are encrypted and cannot be searched; search by the exception's class name"
             + NARROW_SEARCH_HINT);

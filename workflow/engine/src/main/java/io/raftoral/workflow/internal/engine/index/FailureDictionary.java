@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
 /**
@@ -143,6 +144,12 @@ final class FailureDictionary {
       }
     }
     return false;
+  }
+
+  /** Whether a string is a whole entry, such as the class of an encrypted failure. */
+  boolean isEntry(String searchString) {
+    String entry = normalize(searchString);
+    return IntStream.range(1, size()).anyMatch(each -> displayText(each).equalsIgnoreCase(entry));
   }
 
   private String displayText(int number) {

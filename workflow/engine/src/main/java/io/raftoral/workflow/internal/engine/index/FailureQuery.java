@@ -6,10 +6,11 @@ import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.wire.Result;
 import java.util.List;
-import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The failure condition of a search. The index keeps only the start of each message, without its
@@ -26,6 +27,8 @@ final class FailureQuery {
 
   private static final Pattern ID_CHARACTERS = Pattern.compile("[0-9a-f#-]+");
 
+  private static final Pattern PACKAGE = Pattern.compile("[\\p{L}\\p{N}_.]+\\.(?=\\p{L})");
+
   /** Whether the runs of a dictionary entry match. */
   enum Verdict {
     YES,
@@ -33,7 +36,17 @@ final class FailureQuery {
     UNDECIDED
   }
 
-  private final String lowerCase;
+  private final String folded;
+
+  /** The folded query without spaces at its ends. */
+  private final String core;
+
+  /** The package with which the query starts, as in a log; empty if there is none. */
+  private final String packagePrefix;
+
+  /** The rest of the query, because the index has no packages; null without a package. */
+  private final @Nullable FailureQuery unqualified;
+
   private final boolean hasDigits;
 
   /** The parts of the query that no number or ID can contain, and that an entry therefore keeps. */
@@ -42,25 +55,35 @@ final class FailureQuery {
   private final Pattern pattern;
 
   FailureQuery(String searchString) {
-    lowerCase = searchString.toLowerCase(Locale.ROOT);
+    folded = TextQuery.fold(searchString);
+    core = TextQuery.core(folded);
+    Matcher prefix = PACKAGE.matcher(core);
+    packagePrefix = prefix.lookingAt() ? prefix.group() : "";
+    unqualified =
+        packagePrefix.isEmpty()
+            ? null
+            : new FailureQuery(folded.stripLeading().substring(packagePrefix.length()));
     hasDigits = searchString.chars().anyMatch(each -> each >= '0' && each <= '9');
-    fragments = ID_CHARACTERS.splitAsStream(lowerCase).distinct().toList();
-    String[] literals = lowerCase.split("#", -1);
+    fragments = ID_CHARACTERS.splitAsStream(core).distinct().toList();
+    String[] literals = core.split("#", -1);
     if (literals.length > MAX_WILDCARDS + 1) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
           "the failure to search for may contain # at most " + MAX_WILDCARDS + " times");
     }
     String notWithinNumber = "(?!(?<=[0-9])[0-9])";
-    pattern =
-        Pattern.compile(
-            Stream.of(literals)
-                .map(Pattern::quote)
-                .collect(
-                    Collectors.joining(
-                        "(?>#|" + FailureDictionary.NUMBERS + ")",
-                        notWithinNumber,
-                        notWithinNumber)));
+    String regex =
+        Stream.of(literals)
+            .map(Pattern::quote)
+            .collect(
+                Collectors.joining(
+                    "(?>#|" + FailureDictionary.NUMBERS + ")", notWithinNumber, notWithinNumber));
+    pattern = Pattern.compile(TextQuery.bounded(folded, regex));
+  }
+
+  /** Returns the query without its package and outer spaces. */
+  String withoutPackage() {
+    return core.substring(packagePrefix.length());
   }
 
   /** Whether the query has a number, which release 0.4.0 treated as a wildcard. */
@@ -70,12 +93,14 @@ final class FailureQuery {
 
   /** Evaluates the condition for an entry of the {@link FailureDictionary}. */
   Verdict evaluate(String entry) {
-    String text = entry.toLowerCase(Locale.ROOT);
-    if (text.contains(lowerCase)) {
+    String text = TextQuery.fold(entry);
+    if (text.contains(folded)) {
       return Verdict.YES;
     }
     return text.endsWith(FailureDictionary.ELLIPSIS)
+            || text.contains(core)
             || hasDigits && text.contains("#") && fragments.stream().allMatch(text::contains)
+            || unqualified != null && unqualified.evaluate(entry) != Verdict.NO
         ? Verdict.UNDECIDED
         : Verdict.NO;
   }
@@ -88,12 +113,19 @@ final class FailureQuery {
       return info != null
           && head != null
           && reader.result(info, head) instanceof Result.Failure failure
-          && (pattern
-                  .matcher(FailureDictionary.readableText(failure).toLowerCase(Locale.ROOT))
-                  .find()
-              || !hasDigits && evaluate(FailureDictionary.of(failure)) == Verdict.YES);
+          && matches(failure);
     } catch (IllegalStateException deleted) {
       return false;
     }
+  }
+
+  private boolean matches(Result.Failure failure) {
+    String text = TextQuery.fold(FailureDictionary.readableText(failure));
+    String failurePackage = failure.type().substring(0, failure.type().lastIndexOf('.') + 1);
+    return pattern.matcher(text).find()
+        || !hasDigits && evaluate(FailureDictionary.of(failure)) == Verdict.YES
+        || unqualified != null
+            && TextQuery.fold(failurePackage).endsWith(packagePrefix)
+            && unqualified.pattern.matcher(text).lookingAt();
   }
 }

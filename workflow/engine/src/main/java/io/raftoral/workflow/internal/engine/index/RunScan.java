@@ -8,6 +8,7 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSearch.Order;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.payload.JsonMatch;
+import io.raftoral.workflow.internal.payload.JsonMatch.Decision;
 import io.raftoral.workflow.internal.wire.SearchConditions;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -90,7 +91,7 @@ final class RunScan {
   private final int type;
   private final int statusBits;
   private final byte[] prefix;
-  private final byte[] freeText;
+  private final TextQuery freeText;
 
   /** Matches the searchable values that contain {@link #freeText}. */
   private final ValueDictionary.CachingMatcher freeTextMatcher;
@@ -113,6 +114,7 @@ final class RunScan {
   private boolean skippedEncryptedValues;
 
   private boolean anyMatch;
+  private final Mismatches mismatches = new Mismatches();
 
   private final long startedFrom;
   private final long startedBefore;
@@ -123,9 +125,10 @@ final class RunScan {
   private final int[] typeRanks;
 
   /** A condition on a searchable value. */
-  private record ValueCondition(String name, int[] column, ValueDictionary.CachingMatcher matcher) {
-    boolean holds(int row) {
-      return row < column.length && matcher.test(column[row]);
+  private record ValueCondition(
+      String name, JsonMatch match, int[] column, ValueDictionary.CachingMatcher matcher) {
+    Decision decide(int row) {
+      return row < column.length ? matcher.test(column[row]) : Decision.NO;
     }
   }
 
@@ -148,25 +151,24 @@ final class RunScan {
     type = filter.type() == null ? -1 : table.typeNumber(filter.type());
     statusBits = statusBits(search);
     prefix = search.idPrefix().getBytes(StandardCharsets.UTF_8);
-    freeText = search.text().getBytes(StandardCharsets.UTF_8);
-    for (int i = 0; i < freeText.length; i++) {
-      freeText[i] = RunTable.toLowerAscii(freeText[i]);
-    }
+    freeText = new TextQuery(search.text());
     freeTextMatcher = table.valueDictionary().containing(freeText);
     valueConditions =
         conditions.stream()
             .map(each ->
                 new ValueCondition(
                     each.getKey(),
+                    each.getValue(),
                     table.valueColumn(each.getKey()),
                     table.valueDictionary().matching(each.getValue())))
             .toList();
-    matchingFailures =
-        search.failure().isEmpty()
-            ? null
-            : table.failureDictionary().evaluate(new FailureQuery(search.failure()));
+    FailureQuery failure = search.failure().isEmpty() ? null : new FailureQuery(search.failure());
+    FailureDictionary failures = table.failureDictionary();
+    matchingFailures = failure == null ? null : failures.evaluate(failure);
     needsMessages =
-        matchingFailures != null && !table.failureDictionary().isClassOrGroup(search.failure());
+        failure != null
+            && !failures.isClassOrGroup(search.failure())
+            && !failures.isEntry(failure.withoutPackage());
     startedFrom = epochMsOr(filter.startedFrom(), Long.MIN_VALUE);
     startedBefore = epochMsOr(filter.startedBefore(), Long.MAX_VALUE);
     endedFrom = epochMsOr(search.endedFrom(), Long.MIN_VALUE);
@@ -224,14 +226,22 @@ final class RunScan {
       return false;
     }
     String encryptedName = null;
+    ValueCondition mismatched = null;
     for (ValueCondition value : valueConditions) {
       if (isEncrypted(value.column(), row)) {
         encryptedName = value.name();
-      } else if (!value.holds(row)) {
+      } else if (value.decide(row).mismatch() != null) {
+        mismatched = mismatched == null || value.match().isEquality() ? value : mismatched;
+      } else if (!value.decide(row).holds()) {
         return false;
       }
     }
-    if (freeText.length > 0 && !table.idContains(row, freeText) && !anyValueContainsText(row)) {
+    if (!search.text().isEmpty() && !table.idContains(row, freeText) && !anyValueContainsText(row)) {
+      return false;
+    }
+    if (mismatched != null) {
+      ValueCondition value = mismatched;
+      mismatches.add(value.name(), value.match(), value.decide(row), () -> table.row(row).id());
       return false;
     }
     if (encryptedName != null) {
@@ -287,7 +297,7 @@ final class RunScan {
     return parent == 0
         && matchingFailures == null
         && prefix.length == 0
-        && freeText.length == 0
+        && search.text().isEmpty()
         && valueConditions.isEmpty()
         && startedFrom == Long.MIN_VALUE
         && startedBefore == Long.MAX_VALUE
@@ -299,7 +309,7 @@ final class RunScan {
 
   private boolean anyValueContainsText(int row) {
     for (int[] column : textColumns) {
-      if (row < column.length && freeTextMatcher.test(column[row])) {
+      if (row < column.length && freeTextMatcher.test(column[row]).holds()) {
         return true;
       }
       skippedEncryptedValues |= isEncrypted(column, row);
@@ -321,6 +331,7 @@ final class RunScan {
     if (after == null && !anyMatch && skippedEncryptedValues) {
       throw EncryptedFields.freeText();
     }
+    mismatches.explainEmptyResult(after == null && !anyMatch);
     return found;
   }
 

@@ -468,28 +468,8 @@ final class RunTable {
         && Arrays.equals(ids, from, from + prefix.length, prefix, 0, prefix.length);
   }
 
-  /** Whether the workflow ID contains the lower-case {@code part}, ignoring ASCII case. */
-  boolean idContains(int row, byte[] part) {
-    return containsIgnoreCase(ids, idStart(row), idEnds[row], part);
-  }
-
-  /** Whether a range of bytes contains the lower-case {@code part}, ignoring ASCII case. */
-  static boolean containsIgnoreCase(byte[] text, int start, int end, byte[] part) {
-    for (int from = start; from <= end - part.length; from++) {
-      int i = 0;
-      while (i < part.length && toLowerAscii(text[from + i]) == part[i]) {
-        i++;
-      }
-      if (i == part.length) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Converts an ASCII letter to lower case. All other characters are matched case-sensitively. */
-  static byte toLowerAscii(byte character) {
-    return character >= 'A' && character <= 'Z' ? (byte) (character + 32) : character;
+  boolean idContains(int row, TextQuery part) {
+    return part.matches(ids, idStart(row), idEnds[row]);
   }
 
   /** The number of the run's failure in {@link #failureDictionary}. */

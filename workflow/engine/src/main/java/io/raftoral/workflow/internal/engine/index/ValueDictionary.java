@@ -1,10 +1,13 @@
 package io.raftoral.workflow.internal.engine.index;
 
 import io.raftoral.workflow.internal.payload.JsonMatch;
+import io.raftoral.workflow.internal.payload.JsonMatch.Decision;
 import io.raftoral.workflow.internal.payload.SearchValues;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.function.IntPredicate;
+import java.util.List;
+import java.util.function.IntFunction;
 
 /**
  * A dictionary that assigns a number to each distinct searchable value. A value is stored once,
@@ -109,56 +112,60 @@ final class ValueDictionary {
             bytes, ends[number - 1], ends[number] - ends[number - 1], StandardCharsets.UTF_8);
   }
 
-  /**
-   * Whether a value contains the lower-case {@code part}, ignoring ASCII case and the enclosing
-   * quotes.
-   */
-  private boolean contains(int number, byte[] part) {
+  /** Whether a value contains {@code part}, ignoring the enclosing quotes. */
+  private boolean contains(int number, TextQuery part) {
     for (int i = ends[number - 1]; i < ends[number]; i++) {
       // Only a string with an escape or a digest needs decoding. A truncated string ends with an
       // ellipsis and a digest.
       if (bytes[i] == '\\' || bytes[i] == ELLIPSIS_FIRST_BYTE) {
-        byte[] plain = SearchValues.plainText(text(number)).getBytes(StandardCharsets.UTF_8);
-        return RunTable.containsIgnoreCase(plain, 0, plain.length, part);
+        return part.matches(SearchValues.plainText(text(number)));
       }
     }
     int quote = bytes[ends[number - 1]] == '"' ? 1 : 0;
-    return RunTable.containsIgnoreCase(bytes, ends[number - 1] + quote, ends[number] - quote, part);
+    return part.matches(bytes, ends[number - 1] + quote, ends[number] - quote);
   }
 
   /**
    * A predicate on value numbers that caches its results, so that each value is tested only once.
    */
   final class CachingMatcher {
-    private static final byte YES = 1;
-    private static final byte NO = 2;
+    private static final int UNKNOWN = 0;
 
+    /** The distinct results. They are few, because a mismatch names only the kind of a value. */
+    private final List<Decision> results = new ArrayList<>();
+
+    /** For each value, one more than the index of its result. */
     private final byte[] cachedResults = new byte[size];
-    private final IntPredicate matches;
 
-    private CachingMatcher(IntPredicate matches) {
-      this.matches = matches;
+    private final IntFunction<Decision> decide;
+
+    private CachingMatcher(IntFunction<Decision> decide) {
+      this.decide = decide;
     }
 
-    boolean test(int number) {
+    Decision test(int number) {
       if (number == NONE || isEncrypted(number)) {
-        return false;
+        return Decision.NO;
       }
-      if (cachedResults[number] == 0) {
-        cachedResults[number] = matches.test(number) ? YES : NO;
+      if (cachedResults[number] == UNKNOWN) {
+        Decision result = decide.apply(number);
+        if (!results.contains(result)) {
+          results.add(result);
+        }
+        cachedResults[number] = (byte) (results.indexOf(result) + 1);
       }
-      return cachedResults[number] == YES;
+      return results.get(cachedResults[number] - 1);
     }
   }
 
-  /** Returns a matcher for the values that contain the lower-case {@code part}. */
-  CachingMatcher containing(byte[] part) {
-    return new CachingMatcher(number -> contains(number, part));
+  /** Returns a matcher for the values that contain {@code part}. */
+  CachingMatcher containing(TextQuery part) {
+    return new CachingMatcher(number -> contains(number, part) ? Decision.YES : Decision.NO);
   }
 
   /** Returns a matcher for the values that meet a condition. */
   CachingMatcher matching(JsonMatch match) {
     return new CachingMatcher(
-        number -> match.matches(Arrays.copyOfRange(bytes, ends[number - 1], ends[number])));
+        number -> match.decide(Arrays.copyOfRange(bytes, ends[number - 1], ends[number])));
   }
 }

@@ -16,31 +16,51 @@ import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Result;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 
 /** Reads the groups of failing steps, and a sample of each from its journal. */
 final class FailingSteps {
   /** Keeps the response within its size limit, even with encrypted messages. */
   private static final int MAX_GROUPS = 100;
 
+  /** Bounds the journal reads of a request, which the console repeats while it is open. */
+  private static final int MAX_MESSAGES_READ = 2_000;
+
   private FailingSteps() {}
 
   static Answer read(StateReader reader, RunIndex index, Request.AskFailingSteps request) {
     List<Group> groups;
+    Consumer<Consumer<Group>> steps;
     if (request.workflowId().isEmpty()) {
       groups = WaitingStepTable.groups(reader, index.runLookup());
+      steps = action -> WaitingStepTable.forEachStep(reader, index.runLookup(), action);
     } else {
       RunInfo info = reader.info(request.workflowId());
       if (info == null) {
         return Answer.unknown(request.workflowId());
       }
       groups = WaitingStepTable.groups(reader, info);
+      steps = action -> WaitingStepTable.forEachStep(reader, info, action);
     }
-    FailingGroups.Builder response = FailingGroups.newBuilder().setRecorded(true);
+    Map<List<String>, FailureMessages> largest = new LinkedHashMap<>();
+    int readsPerGroup = MAX_MESSAGES_READ / Math.clamp(groups.size(), 1, MAX_GROUPS);
     groups.stream()
         .sorted(Comparator.comparingLong(Group::count).reversed())
         .limit(MAX_GROUPS)
-        .forEach(group -> response.addGroups(withSample(reader, group)));
+        .forEach(group -> largest.put(group.key(), new FailureMessages(group, readsPerGroup)));
+    steps.accept(step -> {
+      FailureMessages messages = largest.get(step.key());
+      if (messages != null) {
+        messages.add(reader, step);
+      }
+    });
+    FailingGroups.Builder response = FailingGroups.newBuilder().setRecorded(true);
+    for (FailureMessages each : largest.values()) {
+      response.addGroups(withSample(reader, each.group).addAllMessages(each.mostFrequent()));
+    }
     return new Answer.FailingSteps(response.build());
   }
 

@@ -15,8 +15,10 @@ import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.internal.base.Texts;
 import io.raftoral.workflow.internal.engine.cluster.GroupClock;
 import io.raftoral.workflow.internal.engine.index.EncryptedFields;
+import io.raftoral.workflow.internal.engine.index.Mismatches;
 import io.raftoral.workflow.internal.engine.index.RunIndex;
 import io.raftoral.workflow.internal.engine.index.SearchableFields;
+import io.raftoral.workflow.internal.engine.index.TextQuery;
 import io.raftoral.workflow.internal.engine.lifecycle.Runs;
 import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.JournalEntry;
@@ -35,7 +37,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -87,8 +88,7 @@ public final class RunFinder {
         id != null && filter.pageToken().isEmpty()
             ? new Cursor(KeyLayout.slot(id), 0)
             : Cursor.parse(filter.pageToken());
-    List<VariableMatcher> matchers =
-        filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
+    Conditions conditions = conditions(filter);
     List<RunSummary> found = new ArrayList<>();
     ChangeIdFilter changeFilter = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
@@ -107,7 +107,7 @@ public final class RunFinder {
             return false;
           }
           examined[0]++;
-          if (matchesFilter(filter, matchers, info, head) && changeFilter.evaluate(info)) {
+          if (matchesFilter(filter, conditions, info, head) && changeFilter.evaluate(info)) {
             RunSummary run = summary(info, head, activities(info, head, diagnosis));
             if (filter.stuckFor() == null
                 || run.activity() != null && run.activity().isStuckFor(filter.stuckFor(), now)) {
@@ -122,20 +122,21 @@ public final class RunFinder {
       reader.scanRuns(from.slot(), from.run(), visitor);
     }
     changeFilter.finishPage();
+    conditions.finishPage(filter, found, next[0]);
     return new RunPage(found, next[0]);
   }
 
   /** Returns a page of runs from the search index, each with its current state. */
   RunMatches search(RunSearch search) {
     RunFilter filter = search.filter();
-    List<VariableMatcher> matchers =
-        filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
+    Conditions conditions = conditions(filter);
     ChangeIdFilter changeFilter = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
     Instant dueBefore = search.dueBefore();
     if (dueBefore != null) {
-      RunMatches due = findDueBefore(dueBefore, now, search, matchers, changeFilter);
+      RunMatches due = findDueBefore(dueBefore, now, search, conditions, changeFilter);
       changeFilter.finishPage();
+      conditions.finishPage(filter, due.matches(), due.nextPageToken());
       return due;
     }
     QueueDiagnosis diagnosis = newDiagnosis();
@@ -151,7 +152,7 @@ public final class RunFinder {
               RunHead head = info == null ? null : reader.headOrNull(slot, number);
               if (info == null
                   || head == null
-                  || !matchesFilter(filter, matchers, info, head)
+                  || !matchesFilter(filter, conditions, info, head)
                   || !changeFilter.evaluate(info)) {
                 return null;
               }
@@ -161,7 +162,7 @@ public final class RunFinder {
                   failureSummary(info, head),
                   searchable.values(info));
             },
-            !matchers.stream().allMatch(matcher -> searchable.isSearchable(matcher.variable()))
+            !filter.variables().stream().allMatch(each -> searchable.isSearchable(each.variable()))
                 || filter.stuckFor() != null
                 || filter.diverged()
                 || filter.workflowId() != null
@@ -173,6 +174,7 @@ public final class RunFinder {
           RefusedException.Code.UNAVAILABLE,
           "the search index is still being built and may miss matching runs; try again, or list the runs");
     }
+    conditions.finishPage(filter, found.matches(), found.nextPageToken());
     return found;
   }
 
@@ -184,7 +186,7 @@ public final class RunFinder {
       Instant before,
       Instant now,
       RunSearch search,
-      List<VariableMatcher> matchers,
+      Conditions conditions,
       ChangeIdFilter changeFilter) {
     RunFilter filter = search.filter();
     DueCursor after = DueCursor.parse(filter.pageToken());
@@ -208,7 +210,7 @@ public final class RunFinder {
           || !matchesOpenRun(search, info, head)
           || (filter.stuckFor() != null
               && !isStuck(info.slot(), info.run(), filter.stuckFor(), now, diagnosis))
-          || !matchesFilter(filter, matchers, info, head)
+          || !matchesFilter(filter, conditions, info, head)
           || !changeFilter.evaluate(info)) {
         continue;
       }
@@ -249,22 +251,21 @@ public final class RunFinder {
 
   /** Evaluates the conditions that are otherwise left to the index. */
   private boolean matchesOpenRun(RunSearch search, RunInfo info, RunHead head) {
-    String text = search.text().toLowerCase(Locale.ROOT);
     return search.failure().isEmpty()
         && search.endedFrom() == null
         && search.endedBefore() == null
         && (search.statuses().isEmpty() || search.statuses().contains(head.status()))
         && info.workflowId().startsWith(search.idPrefix())
         && (search.parent().isEmpty() || search.parent().equals(parentWorkflowId(info)))
-        && (text.isEmpty()
+        && (search.text().isEmpty()
             || Stream.concat(
                     Stream.of(info.workflowId()),
                     searchable.values(info).values().stream().map(SearchValues::plainText))
-                .anyMatch(value -> value.toLowerCase(Locale.ROOT).contains(text)));
+                .anyMatch(new TextQuery(search.text())::matches));
   }
 
   private boolean matchesFilter(
-      RunFilter filter, List<VariableMatcher> matchers, RunInfo info, RunHead head) {
+      RunFilter filter, Conditions conditions, RunInfo info, RunHead head) {
     return (!filter.newest() || reader.isNewest(info))
         && (filter.workflowId() == null || filter.workflowId().equals(info.workflowId()))
         && (filter.type() == null || filter.type().equals(info.type()))
@@ -273,22 +274,40 @@ public final class RunFinder {
         && (filter.startedFrom() == null || info.startedMs() >= filter.startedFrom().toEpochMilli())
         && (filter.startedBefore() == null
             || info.startedMs() < filter.startedBefore().toEpochMilli())
-        && (matchers.isEmpty() || matchesVariables(matchers, info))
-        && (!filter.diverged() || !reader.divergences(info).isEmpty());
+        && (!filter.diverged() || !reader.divergences(info).isEmpty())
+        && matchesVariables(conditions, info);
   }
 
-  /** Whether a run meets all conditions. Throws if only an encrypted value could decide that. */
-  private boolean matchesVariables(List<VariableMatcher> matchers, RunInfo info) {
+  /**
+   * Whether a run meets all conditions. Throws if only a value that is encrypted, or cannot be
+   * compared, could decide that.
+   */
+  private boolean matchesVariables(Conditions conditions, RunInfo info) {
     String encryptedName = null;
-    for (VariableMatcher matcher : matchers) {
+    Runnable reportMismatch = null;
+    for (VariableMatcher matcher : conditions.matchers()) {
       String name = matcher.variable();
       boolean indexed = searchable.isSearchable(name);
-      byte[] json = indexed ? searchableValue(info, name) : reader.variable(info, name);
+      byte[] json =
+          name.equals(RunSearch.FAILING_MESSAGE)
+              ? FailureMessages.searchValue(reader, info)
+              : indexed ? searchableValue(info, name) : reader.variable(info, name);
       if (json == null ? indexed && searchable.isEncrypted(info, name) : Envelopes.isSealed(json)) {
         encryptedName = name;
-      } else if (json == null || !matcher.match().matches(json)) {
+        continue;
+      }
+      JsonMatch match = matcher.match();
+      JsonMatch.Decision decision = json == null ? JsonMatch.Decision.NO : match.decide(json);
+      if (decision.mismatch() == null && !decision.holds()) {
         return false;
       }
+      if (decision.mismatch() != null && (reportMismatch == null || match.isEquality())) {
+        reportMismatch = () -> conditions.mismatches().add(name, match, decision, info::workflowId);
+      }
+    }
+    if (reportMismatch != null) {
+      reportMismatch.run();
+      return false;
     }
     if (encryptedName != null) {
       throw EncryptedFields.condition(encryptedName);
@@ -463,6 +482,20 @@ public final class RunFinder {
     return parent == null ? "" : parent.workflowId();
   }
 
+  private Conditions conditions(RunFilter filter) {
+    return new Conditions(
+        filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList(),
+        new Mismatches());
+  }
+
+  /** The conditions on values, for one page. */
+  private record Conditions(List<VariableMatcher> matchers, Mismatches mismatches) {
+    void finishPage(RunFilter filter, List<?> found, String nextPageToken) {
+      mismatches.explainEmptyResult(
+          found.isEmpty() && filter.pageToken().isEmpty() && nextPageToken.isEmpty());
+    }
+  }
+
   /** A parsed condition on a variable's value. */
   private record VariableMatcher(String variable, JsonMatch match) {
     static VariableMatcher of(VariableCondition condition, SearchableFields searchable) {
@@ -470,6 +503,7 @@ public final class RunFinder {
         return new VariableMatcher(
             condition.variable(),
             searchable.isSearchable(condition.variable())
+                    || condition.variable().equals(RunSearch.FAILING_MESSAGE)
                 ? SearchValues.matching(condition)
                 : JsonMatch.of(condition.comparison(), condition.json()));
       } catch (IllegalArgumentException malformed) {

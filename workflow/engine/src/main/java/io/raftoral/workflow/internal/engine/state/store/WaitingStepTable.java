@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,11 @@ public final class WaitingStepTable {
       long waiting,
       long polling,
       long errorSinceMs) {
+    /** Returns what the steps of the group share. */
+    public List<String> key() {
+      return List.of(oldest.getType(), oldest.getEffect(), oldest.getFailureType());
+    }
+
     private static Group of(WaitingStep step, long run, BranchPath branch) {
       long errorSinceMs = step.getRetrying() ? step.getErrorSinceMs() : step.getSinceMs();
       return new Group(
@@ -243,6 +249,26 @@ public final class WaitingStepTable {
   private static List<Group> groups(
       StateReader reader, KeyLayout.Range range, LongFunction<@Nullable RunInfo> runs) {
     Map<List<String>, Group> groups = new LinkedHashMap<>();
+    forEachStep(reader, range, runs, step -> groups.merge(step.key(), step, Group::plus));
+    return List.copyOf(groups.values());
+  }
+
+  /** Visits each failing step of a run as a group of one. */
+  public static void forEachStep(StateReader reader, RunInfo info, Consumer<Group> action) {
+    forEachStep(reader, reader.keys.waitingSteps(info.run()), _ -> info, action);
+  }
+
+  /** Visits each failing step of all runs as a group of one. */
+  public static void forEachStep(
+      StateReader reader, LongFunction<@Nullable RunInfo> runs, Consumer<Group> action) {
+    forEachStep(reader, reader.keys.waitingSteps(), runs, action);
+  }
+
+  private static void forEachStep(
+      StateReader reader,
+      KeyLayout.Range range,
+      LongFunction<@Nullable RunInfo> runs,
+      Consumer<Group> action) {
     reader.forEach(
         range,
         (key, value) -> {
@@ -252,12 +278,8 @@ public final class WaitingStepTable {
           if (isFromOlderFormat(step)) {
             step = fromJournal(reader, runs.apply(run), branch, step);
           }
-          groups.merge(
-              List.of(step.getType(), step.getEffect(), step.getFailureType()),
-              Group.of(step, run, branch),
-              Group::plus);
+          action.accept(Group.of(step, run, branch));
         });
-    return List.copyOf(groups.values());
   }
 
   private static WaitingStep fromJournal(
