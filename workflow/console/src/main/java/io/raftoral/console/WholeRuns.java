@@ -8,7 +8,6 @@ import io.raftoral.workflow.RunMatches.Match;
 import io.raftoral.workflow.internal.payload.SearchValues;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
@@ -47,10 +46,8 @@ final class WholeRuns {
   private static String value(RunDescription run, String name, String shortened) {
     String variable = run.variables().get(name);
     JsonNode source = variable != null ? parse(variable) : parse(run.input()).path(name);
-    String whole =
-        Objects.requireNonNullElse(
-            variable == null ? run.headers().get(name) : null,
-            source.isString() ? source.asString() : "");
+    String header = variable == null ? run.headers().get(name) : null;
+    String whole = header != null ? header : source.isString() ? source.asString() : "";
     return Json.MAPPER.writeValueAsString(
         SearchValues.ofText(whole).equals(shortened)
             ? whole

@@ -156,12 +156,12 @@ public final class JsonMatch {
     }
     BigDecimal amount = operand.isNumber() ? number(value) : null;
     if (!isRange(comparison)) {
-      return amount != null && amount.compareTo(number) == 0 && !value.equals(text)
+      return amount != null && amount.compareTo(operand.decimalValue()) == 0 && !value.equals(text)
           ? mismatch("a string that spells this number differently; quote the string that you mean")
           : equality(canonical(value).equals(canonical(text)));
     }
     if (amount != null) {
-      return order(amount.compareTo(number));
+      return order(amount.compareTo(operand.decimalValue()));
     }
     if (operand.isNumber() || timeKind != null) {
       return value.isEmpty()

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The times and durations that JSON holds as strings. Only values of one kind have an order. */
+@SuppressWarnings("ImmutableEnumChecker") // The parsers have no state.
 enum TimeKind {
   INSTANT(
       "a time with an offset, such as 2027-03-01T08:30:00Z",
