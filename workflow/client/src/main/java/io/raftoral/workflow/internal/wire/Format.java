@@ -23,8 +23,11 @@ public final class Format {
   /** Release 0.10.0. Commands that need this format have version 11. */
   public static final int TENTH = 10;
 
+  /** Release 0.11.0. */
+  public static final int ELEVENTH = 11;
+
   /** The newest format that this release supports. */
-  public static final int NEWEST = TENTH;
+  public static final int NEWEST = ELEVENTH;
 
   /**
    * The oldest format in which anything executes. Below it, a node replicates, applies its log, and
