@@ -49,8 +49,9 @@ public interface RunOperator {
   void retryStep(String id, String step, String requestId);
 
   /**
-   * Gives up on a side effect or task that is in a backoff or {@linkplain Effect#thenWait waits for
-   * an operator}. The workflow code receives its last failure, and a saga compensates.
+   * Gives up on a side effect or task that is in a backoff, {@linkplain Effect#thenWait waits for
+   * an operator} or is held by a pause. The workflow code receives its last failure, or an {@link
+   * IllegalStateException} if it has had no attempt, and a saga compensates.
    *
    * @param step the name of the side effect
    * @throws RefusedException with code {@code RUN_ENDED}, or {@code BAD_REQUEST} if the step is not
@@ -65,8 +66,8 @@ public interface RunOperator {
 
   /**
    * Gives a side effect or task its result without running it, for example because someone has done
-   * its work by hand. The step must be in a backoff or {@linkplain Effect#thenWait wait for an
-   * operator}. Once this method returns, the call's body never runs again, so a {@code
+   * its work by hand. The step must be in a backoff, {@linkplain Effect#thenWait wait for an
+   * operator} or be held by a pause. Once this method returns, the call's body never runs again, so a {@code
    * transactions.once} in it writes no rows. A saga compensates the step like any other.
    *
    * @param step the name of the side effect

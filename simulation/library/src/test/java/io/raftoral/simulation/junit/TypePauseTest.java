@@ -18,6 +18,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Verified;
@@ -28,17 +29,20 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.internal.wire.PauseQueues;
-import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No step of a paused workflow type starts, and each starts once after the type is resumed. */
@@ -123,6 +127,10 @@ class TypePauseTest {
     List<String> ids = IntStream.range(0, orders).mapToObj(i -> "w" + i).toList();
     ids.forEach(id -> cluster.start(order, id, ""));
     return ids;
+  }
+
+  private String result() {
+    return client.handle("w0", String.class).result();
   }
 
   private List<String> calledIds() {
@@ -285,38 +293,116 @@ class TypePauseTest {
     assertCompleted(ids);
   }
 
-  @Test
-  void aHeldRetryShowsItsErrorAndCanBeCompletedOnlyInABackoff() {
-    open((context, _) ->
-        context
+  /** Leaves the second attempt of w0's step held, after a first one that may have succeeded. */
+  private void holdRetry() {
+    open((context, _) -> {
+      try {
+        return context
             .sideEffect(
                 "charge",
                 String.class,
                 effect -> {
                   var _ = serve(effect);
-                  throw new ConnectException("down");
+                  throw new SocketTimeoutException("down");
                 })
             .withTimeout(ofSeconds(1))
             .withRetry(RetryPolicy.exponential(10, ofSeconds(10)))
-            .call());
+            .call();
+      } catch (SideEffectFailedException failed) {
+        return failed.failureType();
+      }
+    });
     var _ = start(1);
     elapse(ofSeconds(1));
     client.pauseType(ORDER);
     elapse(ofSeconds(35));
-
-    assertThat(calls).hasSize(1);
     assertThat(cluster.describe("w0").activities().getFirst().text())
         .contains("paused before step charge, attempt 2", "down");
-    assertThatThrownBy(() -> client.completeStep("w0", "charge", "by hand"))
-        .hasMessageContainingAll("pause of workflow type order", "terminate the run");
+  }
 
-    client.resumeType(ORDER);
-    elapse(ofSeconds(1));
+  @Test
+  void aHeldRetryIsCompletedOnceAndItsDoubtIsReported() {
+    holdRetry();
+
+    assertThatThrownBy(() -> client.completeStep("w0", "charge", List.of(1)))
+        .hasMessageContaining("was not completed");
+    assertThatThrownBy(() -> client.retryStep("w0", "charge")).hasMessageContaining("has no step");
+    String warning = client.completeStep("w0", "charge", "1", "by hand", "r1");
+
+    assertThat(warning).isNotEmpty();
+    assertThat(client.completeStep("w0", "charge", "1", "by hand", "r1")).isEqualTo(warning);
+    assertThatThrownBy(() -> client.completeStep("w0", "charge", "1", "other", "r1"))
+        .hasMessageContaining("different request");
+    assertThat(result()).isEqualTo("by hand");
+    assertThat(calls).hasSize(1);
+  }
+
+  @Test
+  void aHeldRetryFailsWithItsLastFailure() {
+    holdRetry();
+
+    client.failStep("w0", "charge");
+
+    assertThat(result())
+        .isEqualTo(SocketTimeoutException.class.getName());
+    assertThat(calls).hasSize(1);
+  }
+
+  static Stream<Arguments> decidedSteps() {
+    return Stream.of(Step.values())
+        .flatMap(step -> Stream.of(Arguments.of(step, 1, false), Arguments.of(step, 120, true)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("decidedSteps")
+  void anOperatorDecidesOnlyTheCallThatIsHeld(Step step, int heldSeconds, boolean failsOver) {
+    open((context, _) -> {
+      List<String> results = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        try {
+          results.add(step(context, step).call());
+        } catch (SideEffectFailedException failed) {
+          results.add("failed");
+        }
+      }
+      return String.join(", ", results);
+    });
+    startWorker();
     client.pauseType(ORDER);
-    var _ = client.completeStep("w0", "charge", "by hand");
+    var _ = start(1);
+    String name = step == Step.TASK || step == Step.LIMITED_TASK ? "render" : "charge";
+
+    elapse(ofSeconds(heldSeconds));
+    assertThat(client.completeStep("w0", name, "by hand")).isEmpty();
+    elapse(ofSeconds(heldSeconds));
+    client.failStep("w0", name);
+    if (failsOver) {
+      cluster.killOwner("w0");
+    }
+    elapse(ofSeconds(20));
+    assertThat(calls).isEmpty();
+    client.resumeType(ORDER);
+
+    assertThat(result()).isEqualTo("by hand, failed, done");
+    assertThat(calls).hasSize(1);
+    assertThat(client.warnings("w0", cluster.describe("w0").summary().run())).isEmpty();
+  }
+
+  @Test
+  void heldCallsOfOneNameAreToldApartByTheirBranches() {
+    open((context, _) ->
+        String.join(", ", context.all(List.of(1, 2), _ -> charge(context).call())));
+    client.pauseType(ORDER);
+    var _ = start(1);
     elapse(ofSeconds(1));
-    assertCompleted(List.of("w0"));
-    assertThat(calls).hasSize(2);
+
+    assertThatThrownBy(() -> client.completeStep("w0", "charge", "by hand"))
+        .hasMessageContaining("charge at 1.0.0, charge at 1.1.0");
+    var _ = client.completeStep("w0", "charge", "1.1.0", "by hand", "r1");
+    client.resumeType(ORDER);
+
+    assertThat(result()).isEqualTo("done, by hand");
+    assertThat(calls).hasSize(1);
   }
 
   @ParameterizedTest

@@ -431,7 +431,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     return isRuledOut && !mayRetry ? markNoEffect((Result.Failure) failure) : verified;
   }
 
-  private static Result.Failure markNoEffect(Result.Failure failure) {
+  static Result.Failure markNoEffect(Result.Failure failure) {
     return RetryRules.mark(failure, RetryRules.NO_EFFECT, "");
   }
 

@@ -65,8 +65,9 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     boolean held = isHeldByPause();
     while (true) {
-      if (held && !awaitResume()) {
-        return cancelBeforeStart();
+      Outcome unstarted = held ? awaitResume() : null;
+      if (unstarted != null) {
+        return unstarted;
       }
       try {
         return options.queueEntry() == null
@@ -96,17 +97,25 @@ final class AttemptRunner<T extends @Nullable Object> {
   /**
    * Waits until the type's pause queue dispatches the attempt (decision 0127).
    *
-   * @return false if the branch was cancelled
+   * @return null then, or the outcome if an operator or a cancellation has ended the attempt
    */
-  private boolean awaitResume() {
+  private @Nullable Outcome awaitResume() {
     String type = context.workflowType();
     boolean maySuspend = context.services().permits().pauses().isPaused(type) || !isLateClaim();
     EffectPermits.PermitRequest request =
         requestPermit(QueueEntry.in(PauseQueues.nameOf(type)), true);
     try {
+      // An operator who sees the hold must also see the entries before it.
+      branch.journal().awaitOutputCommit();
       branch.effects().setAwaitedPermit(request);
-      attempt.handleSignalsUntil(() -> request.isGranted() || isCancelled(), maySuspend);
-      return !isCancelled();
+      HeldAttempt<T> held = new HeldAttempt<>(context, options, attempt, outcomes);
+      Outcome decided;
+      do {
+        attempt.handleSignalsUntil(
+            () -> request.isGranted() || isCancelled() || held.hasRequest(), maySuspend);
+        decided = held.poll();
+      } while (decided == null && !request.isGranted() && !isCancelled());
+      return decided == null && isCancelled() ? cancelBeforeStart() : decided;
     } catch (Incarnation.ThreadDiscarded discarded) {
       request.detach();
       throw discarded;

@@ -116,7 +116,7 @@ public final class BranchWaits {
                 context
                     .services()
                     .resultOffers()
-                    .poll(context.info().run(), branch.path(), position, toResult);
+                    .poll(context.info().run(), branch.path(), effect, position, toResult);
             return supplied == null
                 ? super.poll()
                 : new Outcome.TimerFired(

@@ -79,6 +79,9 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** The key of the failed step in whose place this call is made; null if there is none. */
   private final @Nullable InheritedKey inherited;
 
+  /** Whether an earlier attempt may have taken effect. Set before the attempt is performed. */
+  boolean followsDoubt;
+
   private @Nullable FailureHandling handling;
 
   /** The JSON that an operator has supplied instead of the body's result; otherwise null. */
@@ -441,6 +444,11 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
         previousFailure != null && previousFailure.isA(RetryRules.RETURNED)
             ? outcomes.toOutcome(previousFailure)
             : new AttemptRunner<>(context, options, this, outcomes).run();
+    if (supplied != null) {
+      // A pause has held the attempt, and an operator has completed it.
+      ranHere = false;
+      return outcome;
+    }
 
     if (inheritsKey()) {
       branch

@@ -237,6 +237,7 @@ final class EffectRetries<T extends @Nullable Object> {
       return null;
     }
     EffectAttempt<T> next = new EffectAttempt<>(failed, failing, failure);
+    next.followsDoubt = doubt != null;
     if (end.supplied() != null) {
       next.supply(end.supplied().getValue().toByteArray());
       // In case a lost race or a handler's failure keeps the result from the code.

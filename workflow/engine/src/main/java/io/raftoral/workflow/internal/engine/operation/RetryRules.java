@@ -24,8 +24,8 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
 
   /**
    * Marker among the supertypes of a failure that no retry policy may retry. Either the body
-   * returned but its result could not be recorded, or the body was not run because no result could
-   * have been recorded.
+   * returned but its result could not be recorded, or the body was not run: no result could have
+   * been recorded, or an operator has failed the step while a pause held it.
    */
   static final String RETURNED = TaskProtocol.NOT_RETRYABLE;
 

@@ -398,7 +398,7 @@ public final class BranchEffects {
   }
 
   /** Whether the latest attempt may have changed something under an earlier owner. Any thread. */
-  boolean mayRepeatAttempt() {
+  public boolean mayRepeatAttempt() {
     return mayRepeatAttempt;
   }
 

@@ -15,10 +15,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the results that operators offer to the threads that wait in a backoff on this node.
+ * Hands the results that operators offer to the threads that wait on this node, in a backoff or for
+ * the end of a pause.
  *
- * <p>Only that thread knows the step's result type, and only it decides how the backoff ends. So an
- * offer is not stored: the thread records it as the end of the backoff, and the request is
+ * <p>Only that thread knows the step's result type, and only it decides how the wait ends. So an
+ * offer is not stored: the thread records it as the end of the wait, and the request is
  * acknowledged when that entry is applied. An offer that loses against the timer, a cancellation or
  * a failover leaves no trace. Thread-safe.
  */
@@ -32,19 +33,22 @@ public final class ResultOffers {
   private final EngineRuntime runtime;
   private final Queue<Offer> offers = new ConcurrentLinkedQueue<>();
 
-  /** A result for the backoff whose timer has this position. */
+  /**
+   * A result for the backoff whose timer has this position, or for the attempt that was held when
+   * the journal ended there.
+   */
   public static final class Offer {
     private final long run;
     private final BranchPath branch;
-    private final long timer;
+    private final long position;
     private final SuppliedResult result;
     private final CompletableFuture<Optional<SuppliedResult>> end = new CompletableFuture<>();
     private volatile boolean isTaken;
 
-    public Offer(long run, BranchPath branch, long timer, SuppliedResult result) {
+    public Offer(long run, BranchPath branch, long position, SuppliedResult result) {
       this.run = run;
       this.branch = branch;
-      this.timer = timer;
+      this.position = position;
       this.result = result;
     }
 
@@ -55,6 +59,13 @@ public final class ResultOffers {
      */
     public CompletableFuture<Optional<SuppliedResult>> end() {
       return end;
+    }
+
+    private boolean isFor(long run, BranchPath branch, String effect, long sincePosition) {
+      return this.run == run
+          && this.branch.equals(branch)
+          && result.getEffect().equals(effect)
+          && sincePosition <= position;
     }
   }
 
@@ -79,15 +90,25 @@ public final class ResultOffers {
         });
   }
 
+  /** Whether {@link #poll} would find an offer to check. */
+  public boolean has(long run, BranchPath branch, String effect, long sincePosition) {
+    return offers.stream().anyMatch(offer -> offer.isFor(run, branch, effect, sincePosition));
+  }
+
   /**
-   * Returns the oldest valid offer for a branch's backoff, or null. Called on the branch's thread.
+   * Returns the oldest valid offer for a branch's wait, or null. Called on the branch's thread.
    *
+   * @param sincePosition the journal's position when the wait began
    * @param check returns the form to record, or throws {@link PayloadException}
    */
   public @Nullable SuppliedResult poll(
-      long run, BranchPath branch, long timer, UnaryOperator<SuppliedResult> check) {
+      long run,
+      BranchPath branch,
+      String effect,
+      long sincePosition,
+      UnaryOperator<SuppliedResult> check) {
     for (Offer offer : offers) {
-      if (offer.run == run && offer.timer == timer && offer.branch.equals(branch)) {
+      if (offer.isFor(run, branch, effect, sincePosition)) {
         try {
           SuppliedResult checked = check.apply(offer.result);
           offer.isTaken = true;
@@ -100,22 +121,23 @@ public final class ResultOffers {
     return null;
   }
 
-  /** Ends the offers whose backoffs have ended. Called on the apply thread. */
+  /** Ends the offers whose waits have ended. Called on the apply thread. */
   public void onApplied(Applied.Advanced advanced) {
     if (offers.isEmpty()) {
       return;
     }
     for (Outcome.JournalEntry entry : advanced.entries()) {
-      if (!(entry.outcome() instanceof Outcome.TimerFired fired)) {
+      if (!(entry.outcome() instanceof Outcome.TimerFired
+          || entry.outcome() instanceof Outcome.EffectDone)) {
         continue;
       }
       BranchPath branch = advanced.info().cooperative() ? entry.tag().branch() : advanced.branch();
       for (Offer offer : offers) {
         if (offer.run == advanced.info().run()
             && offer.branch.equals(branch)
-            && offer.timer < entry.position()) {
+            && offer.position < entry.position()) {
           offer.end.complete(
-              Optional.ofNullable(fired.supplied())
+              Optional.ofNullable(entry.supplied())
                   .filter(each ->
                       offer.isTaken && each.getRequestId().equals(offer.result.getRequestId())));
         }

@@ -155,7 +155,8 @@ final class Commands {
           throw RequestErrors.badRequest("name the step that should fail");
         }
         yield step.fail() || step.position() == Request.DecideStep.OPEN_RUN || isKnown(step)
-            ? StepCommands.endBackoffs(reader, step, storedRequester(step.by()), clock.nowMs())
+            ? StepCommands.endBackoffs(
+                reader, runs, capabilities, step, storedRequester(step.by()), clock.nowMs())
             : restarts.retry(step, runs);
       }
       case Request.ChangeExporter change -> {

@@ -247,7 +247,7 @@ public final class EngineRequests {
       return null;
     }
     if (request instanceof Request.CompleteStep step) {
-      return new StepCompletion(config, reader, step).execute(currentRuns);
+      return new StepCompletion(config, capabilities, reader, step).execute(currentRuns);
     }
     Command command;
     // The node has few threads for such requests, so they need not wait for memory.

@@ -21,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,6 +110,10 @@ final class FailedSteps {
     @Nullable Call retrying;
 
     long lastEffect;
+
+    /** Like {@link #lastEffect}, but includes attempts that a cancellation has ended. */
+    long lastAttempt;
+
     boolean hasMessages;
 
     /** Whether the next time that the branch reads decides if {@link #retrying} has time left. */
@@ -151,6 +156,7 @@ final class FailedSteps {
 
   private final RunInfo run;
   private final Map<BranchPath, BranchState> branches = new HashMap<>();
+  private final Map<BranchPath, Long> journalEnds = new HashMap<>();
 
   /** The locations at which the compensations that have run were registered. */
   private final Set<String> compensations = new HashSet<>();
@@ -175,7 +181,13 @@ final class FailedSteps {
                 || entry.outcome() instanceof Outcome.MessageSent)) {
       compensations.add(entry.tag().notes().getCompensation().getRegistered());
     }
-    if (entry.outcome() instanceof Outcome.TimerFired(_, _, var result) && result != null) {
+    journalEnds.put(journal, entry.position());
+    if (entry.outcome() instanceof Outcome.EffectDone
+        || entry.outcome() instanceof Outcome.Cancelled) {
+      branch.lastAttempt = entry.position();
+    }
+    SuppliedResult result = entry.supplied();
+    if (result != null) {
       supplied.put(result.getRequestId(), result);
     }
     switch (entry.outcome()) {
@@ -238,6 +250,24 @@ final class FailedSteps {
     } else {
       call.end = call.last.position();
     }
+  }
+
+  /** The position of the last entry in a branch's journal; 0 if it is empty. */
+  long journalEnd(BranchPath branch) {
+    return journalEnds.getOrDefault(run.cooperative() ? BranchPath.MAIN : branch, 0L);
+  }
+
+  /** The label of a branch, and the position of its latest attempt of any step or else 0. */
+  String lastAttemptOf(BranchPath branch) {
+    BranchState state = branches.get(branch);
+    return branch.label() + (state == null ? 0 : state.lastAttempt);
+  }
+
+  /** Returns the branch for which {@link #lastAttemptOf} has this result. */
+  Optional<BranchPath> branchAt(String location) {
+    return Stream.concat(Stream.of(BranchPath.MAIN), branches.keySet().stream())
+        .filter(branch -> lastAttemptOf(branch).equals(location))
+        .findFirst();
   }
 
   /** When a call's operation key was first used. */

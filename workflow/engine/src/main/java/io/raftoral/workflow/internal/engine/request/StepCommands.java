@@ -4,9 +4,12 @@ import io.raftoral.proto.v1.WorkflowProto.DecideStep;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.internal.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.internal.engine.lifecycle.Runs;
 import io.raftoral.workflow.internal.engine.state.model.Command;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +17,7 @@ import java.util.TreeMap;
 
 /**
  * Builds the command that retries or fails the waiting steps of an open run. It names the positions
- * of their timers, so that it can never end a later wait.
+ * of their timers and holds, so that it can never end a later wait.
  */
 final class StepCommands {
   static final int MAX_NAMED_STEPS = 10;
@@ -22,7 +25,12 @@ final class StepCommands {
   private StepCommands() {}
 
   static Command endBackoffs(
-      StateReader reader, Request.DecideStep request, String requester, long nowMs) {
+      StateReader reader,
+      Runs runs,
+      ClusterCapabilities capabilities,
+      Request.DecideStep request,
+      String requester,
+      long nowMs) {
     String id = request.workflowId();
     RunInfo run = reader.info(id);
     if (run == null) {
@@ -51,8 +59,21 @@ final class StepCommands {
                     + "\" has ended, so no step is waiting; retryStep repeats a failed step with the same key")
             : RequestErrors.runEnded(id);
       }
-      FailedSteps failed = new FailedSteps(reader, run);
-      List<FailedSteps.Call> calls = waitingCalls(failed, request);
+      WaitingCalls waiting = WaitingCalls.read(reader, runs, run);
+      for (WaitingCalls.Call call : named(waiting, request)) {
+        if (call.isHeld()) {
+          capabilities.requireFormat(Format.ELEVENTH, "failing a step that a pause holds");
+          decision.addHeld(
+              StepDecision.Limit.newBuilder()
+                  .setJournal(call.branch().label())
+                  .setPosition(call.position()));
+        }
+      }
+      FailedSteps failed = waiting.steps();
+      List<FailedSteps.Call> calls =
+          failed.calls.stream()
+              .filter(call -> call.timer > 0 && isNamed(call.name(), request))
+              .toList();
       Map<String, Long> limits = new TreeMap<>();
       calls.forEach(call -> limits.merge(call.journal.label(), call.timer, Math::max));
       limits.forEach((journal, position) ->
@@ -69,12 +90,17 @@ final class StepCommands {
     return new Command.DecideStep(nowMs, command.setDecision(decision).build());
   }
 
-  private static List<FailedSteps.Call> waitingCalls(
-      FailedSteps failed, Request.DecideStep request) {
+  private static boolean isNamed(String step, Request.DecideStep request) {
+    return request.step().isEmpty() || request.step().equals(step);
+  }
+
+  /** A held step can be failed, but only the end of its pause starts it. */
+  private static List<WaitingCalls.Call> named(WaitingCalls all, Request.DecideStep request) {
     String step = request.step();
-    List<FailedSteps.Call> waiting = failed.calls.stream().filter(call -> call.timer > 0).toList();
-    List<FailedSteps.Call> named =
-        waiting.stream().filter(call -> step.isEmpty() || call.name().equals(step)).toList();
+    List<WaitingCalls.Call> waiting =
+        all.calls().stream().filter(call -> request.fail() || !call.isHeld()).toList();
+    List<WaitingCalls.Call> named =
+        waiting.stream().filter(call -> isNamed(call.name(), request)).toList();
     if (named.isEmpty()) {
       throw RequestErrors.badRequest(
           "workflow \""
@@ -86,7 +112,7 @@ final class StepCommands {
                   ? "an attempt may be in flight, which raftoral workflow describe shows"
                   : "the waiting steps are "
                       + waiting.stream()
-                          .map(FailedSteps.Call::name)
+                          .map(WaitingCalls.Call::name)
                           .distinct()
                           .limit(MAX_NAMED_STEPS)
                           .toList()));

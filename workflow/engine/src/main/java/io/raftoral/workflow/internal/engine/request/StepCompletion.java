@@ -7,6 +7,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.internal.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
 import io.raftoral.workflow.internal.engine.lifecycle.Runs;
 import io.raftoral.workflow.internal.engine.replica.ResultOffers;
@@ -15,8 +16,10 @@ import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.payload.DecodingErrors;
+import io.raftoral.workflow.internal.payload.MessageHash;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.wire.Answer;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Request.CompleteStep.Response;
 import java.util.Arrays;
@@ -25,10 +28,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes one attempt of a request that completes a step, on the run's owner. It finds the call in
- * the journal, and {@linkplain ResultOffers offers} the result to the thread that waits there.
+ * Executes one attempt of a request that completes a step, on the run's owner. It finds the waiting
+ * call, and {@linkplain ResultOffers offers} the result to the thread that waits there.
  */
-record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteStep request) {
+record StepCompletion(
+    EngineConfig config,
+    ClusterCapabilities capabilities,
+    StateReader reader,
+    Request.CompleteStep request) {
 
   CompletableFuture<Answer> execute(Runs runs) {
     String id = request.workflowId();
@@ -51,7 +58,7 @@ record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteS
       throw RequestErrors.unknownWorkflow(id);
     }
     // Read the journal first: an earlier attempt of this request may be applied in between.
-    FailedSteps steps = new FailedSteps(reader, run);
+    WaitingCalls waiting = WaitingCalls.read(reader, runs, run);
     StateReader.RequestState earlier = reader.request(run, request.requestId());
     if (earlier.known()) {
       return CompletableFuture.completedFuture(repeat(earlier, json));
@@ -62,7 +69,14 @@ record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteS
     if (head.status().ended()) {
       throw RequestErrors.runEnded(id);
     }
-    FailedSteps.Call call = findCall(steps, run.type());
+    if (!request.isLookup() && isPaused(run.type())) {
+      // The activities do not show the hold while the run replays, or records this very request.
+      waiting.steps().branchAt(request.at()).ifPresent(at -> waiting.addHeld(at, request.step()));
+    }
+    WaitingCalls.Call call = findCall(waiting.calls());
+    if (call.isHeld()) {
+      capabilities.requireFormat(Format.ELEVENTH, "completing a step that a pause holds");
+    }
     if (request.isLookup()) {
       return CompletableFuture.completedFuture(
           answer(new Response(false, run.run(), call.location(), false)));
@@ -73,14 +87,15 @@ record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteS
     ResultOffers.Offer offer =
         new ResultOffers.Offer(
             run.run(),
-            call.branch,
-            call.timer,
+            call.branch(),
+            call.position(),
             SuppliedResult.newBuilder()
                 .setRequestId(request.requestId())
                 .setBy(Commands.storedRequester(request.by()))
                 .setEffect(request.step())
                 .setAt(request.at())
                 .setValue(ByteString.copyFrom(json))
+                .setValueHash(call.isHeld() ? fingerprint().summary() : 0)
                 .build());
     runs.offerResult(offer, run, head.isAsleep());
     return offer
@@ -102,7 +117,7 @@ record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteS
         || recorded != null
             && !(recorded.getEffect().equals(request.step())
                 && (request.at().isEmpty() || request.at().equals(recorded.getAt()))
-                && Arrays.equals(open(recorded.getValue().toByteArray()), json))) {
+                && hasValue(recorded, json))) {
       throw new RefusedException(
           RefusedException.Code.ID_IN_USE,
           request.shown()
@@ -111,9 +126,19 @@ record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteS
     return completed(recorded);
   }
 
-  private FailedSteps.Call findCall(FailedSteps steps, String type) {
-    List<FailedSteps.Call> waiting = steps.calls.stream().filter(call -> call.timer > 0).toList();
-    List<FailedSteps.Call> matching =
+  private boolean hasValue(SuppliedResult recorded, byte[] json) {
+    return recorded.getValue().isEmpty()
+        ? !new RequestFingerprint(recorded.getValueHash(), MessageHash.NONE)
+            .summaryDiffersFrom(fingerprint())
+        : Arrays.equals(open(recorded.getValue().toByteArray()), json);
+  }
+
+  private RequestFingerprint fingerprint() {
+    return RequestFingerprint.of(false, request.step(), request.json());
+  }
+
+  private WaitingCalls.Call findCall(List<WaitingCalls.Call> waiting) {
+    List<WaitingCalls.Call> matching =
         waiting.stream()
             .filter(call -> call.name().equals(request.step()))
             .filter(call -> request.at().isEmpty() || call.location().equals(request.at()))
@@ -127,25 +152,19 @@ record StepCompletion(EngineConfig config, StateReader reader, Request.CompleteS
     }
     if (matching.isEmpty()) {
       throw refusal(
-          "no such call waits for a retry. It may have started another attempt, be queued for one, or have ended"
+          "no such call waits for a retry, or is held by a pause. It may have started another attempt, be queued for one, or have ended"
               + (waiting.isEmpty()
                   ? "; raftoral workflow describe shows what the run is doing"
-                  : "; these calls wait: " + describe(waiting))
-              + pauseAdvice(type));
+                  : "; these calls wait: " + describe(waiting)));
     }
     return matching.getFirst();
   }
 
-  /** A held step has left its backoff, and resuming its type would repeat the operator's work. */
-  private String pauseAdvice(String type) {
-    return reader.pausedTypes(0).stream().noneMatch(paused -> paused.name().equals(type))
-        ? ""
-        : ". A step that is held by the pause of workflow type "
-            + type
-            + " cannot be completed, and runs when the type is resumed. If it must not run, first terminate the run, or deploy code that detects the finished work";
+  private boolean isPaused(String type) {
+    return reader.pausedTypes(0).stream().anyMatch(paused -> paused.name().equals(type));
   }
 
-  private static String describe(List<FailedSteps.Call> calls) {
+  private static String describe(List<WaitingCalls.Call> calls) {
     return String.join(
             ", ",
             calls.stream()

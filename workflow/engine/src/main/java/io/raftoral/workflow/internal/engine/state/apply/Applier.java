@@ -3,6 +3,7 @@ package io.raftoral.workflow.internal.engine.state.apply;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
+import io.raftoral.proto.v1.WorkflowProto.SuppliedResult;
 import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.membership.ConfState;
@@ -529,7 +530,7 @@ public final class Applier {
   }
 
   private void append(OpenRun run, Command.Checkpoint c, List<Outcome> outcomes) {
-    boolean step = isPlainStep(run, c.branch(), outcomes);
+    boolean step = isPlainStep(run, c, outcomes);
     if (step) {
       writer.recordStep(run);
     } else {
@@ -582,15 +583,16 @@ public final class Applier {
    * Whether the outcomes are a plain step: the head need not be rewritten, because {@link
    * RecordCodec#advanceHead} can derive all of its changes from the journal.
    */
-  private boolean isPlainStep(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
-    if (!branch.equals(BranchPath.MAIN) || run.isAsleep()) {
+  private boolean isPlainStep(OpenRun run, Command.Checkpoint c, List<Outcome> outcomes) {
+    if (!c.branch().equals(BranchPath.MAIN) || run.isAsleep()) {
       return false;
     }
-    for (Outcome outcome : outcomes) {
+    for (int i = 0; i < outcomes.size(); i++) {
       boolean step =
-          switch (outcome) {
+          switch (outcomes.get(i)) {
             case Outcome.EffectDone effect ->
-                !WaitingStepTable.isRecorded(effect, writer.meta.format());
+                !WaitingStepTable.isRecorded(effect, writer.meta.format())
+                    && !OutcomeCodec.decodeTag(c.outcomes().get(i)).notes().hasSupplied();
             case Outcome.Assigned _,
                 Outcome.Computed _,
                 Outcome.TimeRead _,
@@ -617,6 +619,10 @@ public final class Applier {
         run.info.cooperative() ? entry.tag().branch() : c.branch(),
         entry.outcome(),
         entry.timeMs());
+    SuppliedResult supplied = entry.supplied();
+    if (supplied != null) {
+      signals.recordCompletion(run, supplied);
+    }
     switch (entry.outcome()) {
       case Outcome.Assigned assigned -> run.recordAssignment(assigned, c.branch(), position);
       case Outcome.Received received -> {
@@ -630,8 +636,6 @@ public final class Applier {
                   + " was ignored, because its value is unreadable; the history shows why");
         }
       }
-      case Outcome.TimerFired(_, _, var supplied) when supplied != null ->
-          signals.recordCompletion(run, supplied);
       case Outcome.Answered answered -> signals.recordAnswer(run, answered);
       case Outcome.Forked forked -> run.recordFork(forked, c.branch(), position, c.author());
       case Outcome.ChildStarted child ->

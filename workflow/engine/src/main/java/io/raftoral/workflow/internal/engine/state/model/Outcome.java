@@ -42,7 +42,15 @@ public sealed interface Outcome {
    * @param sizeBytes the size of the encoded outcome
    */
   record JournalEntry(
-      long position, Author author, long timeMs, Outcome outcome, int sizeBytes, EntryTag tag) {}
+      long position, Author author, long timeMs, Outcome outcome, int sizeBytes, EntryTag tag) {
+    /** The operator's result that ends a backoff or a hold here; null if there is none. */
+    public @Nullable SuppliedResult supplied() {
+      if (outcome instanceof TimerFired fired) {
+        return fired.supplied();
+      }
+      return tag.notes().hasSupplied() ? tag.notes().getSupplied() : null;
+    }
+  }
 
   /**
    * Relates an entry of a cooperative run to one of the branches that share its journal.
