@@ -8,6 +8,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -26,7 +27,7 @@ final class Messages {
   }
 
   private static final TaskType<String, String> GREET =
-      TaskType.of("greet", String.class, String.class).withRetry(RetryPolicy.NONE);
+      TaskType.of("greet", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
 
   static final WorkflowType<String, String> NOTES =
       WorkflowType.of("notes", 1, String.class, String.class, Messages::notes);

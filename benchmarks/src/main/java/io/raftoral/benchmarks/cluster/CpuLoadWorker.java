@@ -55,7 +55,7 @@ public final class CpuLoadWorker {
 
   /** Only the first worker handles this task, so all its times come from one clock. */
   private static final TaskType<Integer, StepStart> TIMED_TASK =
-      TaskType.of("timed", Integer.class, StepStart.class).withRetry(RetryPolicy.NONE);
+      TaskType.of("timed", Integer.class, StepStart.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
 
   /** Like {@link CpuLoadNode#TIMED}, with tasks instead of local side effects. */
   public static final WorkflowType<Integer, StepStarts> TIMED =
@@ -77,6 +77,7 @@ public final class CpuLoadWorker {
   /** Has no retries, so that no task is counted twice. */
   private static TaskType<Integer, String> computeTask(int poolSize) {
     return TaskType.of("compute-on-" + poolSize, Integer.class, String.class)
+        .withTimeout(Duration.ofDays(1))
         .withRetry(RetryPolicy.NONE);
   }
 

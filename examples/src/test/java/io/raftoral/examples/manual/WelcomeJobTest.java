@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.junit.SimulatedCall;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TaskType;
@@ -29,9 +28,8 @@ class WelcomeJobTest {
   private RunStatus statusAfterTwoHours(String address) {
     var builder = VirtualCluster.of(1);
     TaskType<String, String> welcome =
-        TaskType.of("welcome", String.class, String.class)
-            .withRetry(RetryPolicy.exponential(10, Duration.ofSeconds(1)));
-    builder.register(welcome.asJob((to, effect) -> sendMail(to, effect.operationKey())));
+        TaskType.of("welcome", String.class, String.class).withTimeout(Duration.ofSeconds(30));
+    builder.register(welcome.asJob((to, effect) -> sendMail(to, effect.idempotencyKey())));
 
     try (VirtualCluster cluster = builder.open()) {
       RaftoralClient client = cluster.client();

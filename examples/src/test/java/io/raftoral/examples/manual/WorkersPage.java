@@ -2,7 +2,6 @@ package io.raftoral.examples.manual;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.Workflow;
@@ -22,13 +21,12 @@ interface WorkersPage {
   }
 
   static final TaskType<Order, Pdf> RENDER =
-      TaskType.of("render", Order.class, Pdf.class)
-          .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
+      TaskType.of("render", Order.class, Pdf.class).withTimeout(Duration.ofMinutes(2));
 
   @DistributedWorkflow
   class Invoice {
     public Pdf run(Order order) {
-      Pdf pdf = Workflow.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();
+      Pdf pdf = Workflow.task(RENDER, order).call();
       return pdf;
     }
   }
@@ -39,7 +37,7 @@ interface WorkersPage {
     Worker worker =
         client
             .worker()
-            .handle(RENDER, (order, effect) -> renderer.render(order, effect.operationKey()))
+            .handle(RENDER, (order, effect) -> renderer.render(order, effect.idempotencyKey()))
             .concurrency(8)
             .start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> worker.close(Duration.ofSeconds(25))));

@@ -48,6 +48,7 @@ class LargeValuesIT {
   private static final List<String> IDS = IntStream.range(0, 8).mapToObj(n -> "run" + n).toList();
   private static final TaskType<Document, Document> RENDER =
       TaskType.<Document, Document>of("render", Document.class, Document.class)
+          .withTimeout(Duration.ofDays(1))
           .withRetry(RetryPolicy.exponential(20, Duration.ofMillis(100)));
 
   record Document(String text) {

@@ -61,7 +61,7 @@ class SecretsIT {
   private static final ValueCodec CODEC =
       AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
   private static final TaskType<String, String> TASK =
-      TaskType.of("task", String.class, String.class);
+      TaskType.of("task", String.class, String.class).withTimeout(Duration.ofDays(1));
   private static final WorkflowType<String, String> ECHO = type("echo", (_, input) -> input);
 
   /** Receives a value in every way, and passes one on in every way. */

@@ -195,7 +195,7 @@ final class AdoptionCheck {
     if (effect.effect().equals(LongTaskProgram.Kind.ONCE.name())
         || effect.effect().equals(LongTaskProgram.Kind.DECLINED.name())) {
       require(
-          senders.computeIfAbsent(effect.idempotencyKey(), _ -> board).equals(board),
+          senders.computeIfAbsent(effect.attemptKey(), _ -> board).equals(board),
           node,
           "only the process that committed the intent to send the input",
           effect + " is sent again");

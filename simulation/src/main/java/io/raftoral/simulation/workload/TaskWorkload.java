@@ -316,7 +316,7 @@ final class TaskWorkload implements SimWorker.Environment {
       violated("an at-most-once task to begin at most once", input + " begins again");
     }
     long beganNanos = world.nowNanos();
-    List<String> ids = List.copyOf(executions.getOrDefault(effect.idempotencyKey(), List.of()));
+    List<String> ids = List.copyOf(executions.getOrDefault(effect.attemptKey(), List.of()));
     try {
       int steps = input.kind() == 'p' ? PROGRESS_STEPS : 1;
       for (int done = effect.progress().last(Integer.class).orElse(0); done < steps; done++) {
@@ -433,7 +433,7 @@ final class TaskWorkload implements SimWorker.Environment {
         }
         renewedNanos.put(execution.id(), world.nowNanos());
         executions
-            .computeIfAbsent(execution.effect().idempotencyKey(), _ -> new ArrayList<>())
+            .computeIfAbsent(execution.attemptKey(), _ -> new ArrayList<>())
             .add(execution.id());
       }
       lastResponse = !batch.executions().isEmpty() && random.chance(adopts ? 0.02 : 0.15);

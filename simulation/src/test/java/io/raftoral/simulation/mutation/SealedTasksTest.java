@@ -37,6 +37,7 @@ class SealedTasksTest {
   public static final class Scenario implements Supplier<List<String>> {
     private static final TaskType<String, String> TASK =
         TaskType.of("task", String.class, String.class)
+            .withTimeout(Duration.ofDays(1))
             .withRetry(RetryPolicy.exponential(2, Duration.ZERO));
 
     @Override

@@ -11,7 +11,7 @@ import java.util.Map;
  * @param attempt the attempt number, starting at 1
  * @param idempotencyKey the key by which a service should deduplicate. For an at-least-once side
  *     effect, all attempts share it. In stored runs of editions 1 and 2, and for at-most-once side
- *     effects, tasks, jobs and agents' calls, it is the {@link #attemptKey}
+ *     effects, it is the {@link #attemptKey}
  * @param operationKey a key shared by all attempts of this side effect. It differs for every other
  *     side effect and run, including those of other clusters with the same name
  * @param fencingToken a number that never decreases for a workflow and increases when another node

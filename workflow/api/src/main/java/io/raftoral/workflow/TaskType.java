@@ -4,6 +4,7 @@ import io.raftoral.workflow.internal.base.LibraryCode;
 import io.raftoral.workflow.internal.base.LibraryStep;
 import io.raftoral.workflow.internal.spi.Names;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.NonNull;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
   private final Type inputType;
   private final Type resultType;
   private final @Nullable RetryPolicy retry;
+  private final @Nullable Duration timeout;
   private final boolean adoptable;
 
   private TaskType(
@@ -29,11 +31,13 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
       Type inputType,
       Type resultType,
       @Nullable RetryPolicy retry,
+      @Nullable Duration timeout,
       boolean adoptable) {
     this.name = Names.check("task", name);
     this.inputType = inputType;
     this.resultType = resultType;
     this.retry = retry;
+    this.timeout = timeout;
     this.adoptable = adoptable;
   }
 
@@ -45,22 +49,32 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
    */
   public static <I extends @Nullable Object, O extends @Nullable Object> TaskType<I, O> of(
       String name, Class<I> input, Class<O> result) {
-    return new TaskType<>(name, input, result, null, true);
+    return new TaskType<>(name, input, result, null, null, true);
   }
 
   /** Defines a task with generic types, such as {@code List<Item>}. */
   public static <I extends @Nullable Object, O extends @Nullable Object> TaskType<I, O> of(
       String name, TypeRef<I> input, TypeRef<O> result) {
-    return new TaskType<>(name, input.type(), result.type(), null, true);
+    return new TaskType<>(name, input.type(), result.type(), null, null, true);
   }
 
   /**
-   * Returns a copy with a default retry policy. Losing a worker is routine and fails the attempt,
-   * so every call needs a policy, from here or from {@link Effect#withRetry}. It may be {@link
-   * RetryPolicy#NONE}.
+   * Returns a copy with a time limit for each attempt. A job needs one, and so does every call that
+   * states no {@linkplain Effect#withTimeout limit of its own}.
+   *
+   * @throws ConfigurationException if the limit is not positive
    */
+  public TaskType<I, O> withTimeout(Duration limit) {
+    if (!limit.isPositive()) {
+      throw new ConfigurationException(
+          "the timeout of task " + name + " must be positive, but is " + limit);
+    }
+    return new TaskType<>(name, inputType, resultType, retry, limit, adoptable);
+  }
+
+  /** Returns a copy whose calls have this policy, unless they {@link Effect#withRetry state one}. */
   public TaskType<I, O> withRetry(RetryPolicy policy) {
-    return new TaskType<>(name, inputType, resultType, policy, adoptable);
+    return new TaskType<>(name, inputType, resultType, policy, timeout, adoptable);
   }
 
   /**
@@ -70,7 +84,7 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
    * token once another branch has used a newer one.
    */
   public TaskType<I, O> withoutAdoption() {
-    return new TaskType<>(name, inputType, resultType, retry, false);
+    return new TaskType<>(name, inputType, resultType, retry, timeout, false);
   }
 
   /** Returns false if this type was created by {@link #withoutAdoption}. */
@@ -82,34 +96,34 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
    * Returns a workflow type with this name that executes {@code body} on a node, as its only side
    * effect. Register it like any other type, and start it with {@link RaftoralClient#startJob}.
    *
-   * @throws ConfigurationException if this type has no {@linkplain #withRetry retry policy}
+   * @throws ConfigurationException if this type has no {@linkplain #withTimeout timeout}
    */
   public WorkflowType<@NonNull I, O> asJob(TaskBody<I, O> body) {
-    RetryPolicy policy = requireJobRetry();
+    Duration limit = requireJobTimeout();
     TypeRef<O> result = TypeRef.of(resultType);
     return jobType(
         new JobCode<>(
             body.getClass(),
-            (context, input) ->
-                context
-                    .sideEffect(
-                        name,
-                        result,
-                        (EffectBody<O> & LibraryStep) effect -> body.run(input, effect))
-                    .withRetry(policy)
-                    .call()));
+            (context, input) -> {
+              Effect<O> step =
+                  context
+                      .sideEffect(
+                          name,
+                          result,
+                          (EffectBody<O> & LibraryStep.Job) effect -> body.run(input, effect))
+                      .withTimeout(limit);
+              return (retry == null ? step : step.withRetry(retry)).call();
+            }));
   }
 
   /**
    * Like {@link #asJob(TaskBody)}, but a {@link Worker} that handles this task executes the job.
    */
   public WorkflowType<@NonNull I, O> asJob() {
-    RetryPolicy policy = requireJobRetry();
+    var _ = requireJobTimeout();
     Class<?> caller =
         StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).getCallerClass();
-    return jobType(
-        new JobCode<>(
-            caller, (context, input) -> context.task(this, input).withRetry(policy).call()));
+    return jobType(new JobCode<>(caller, (context, input) -> context.task(this, input).call()));
   }
 
   WorkflowType<@NonNull I, O> jobType(WorkflowCode<@NonNull I, O> code) {
@@ -125,14 +139,14 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
     }
   }
 
-  private RetryPolicy requireJobRetry() {
-    if (retry == null) {
+  private Duration requireJobTimeout() {
+    if (timeout == null) {
       throw new ConfigurationException(
           "job "
               + name
-              + " has no retry policy: call withRetry on its TaskType, with RetryPolicy.NONE for a single attempt");
+              + " has no time limit: call withTimeout on its TaskType, with the longest time that one attempt may take");
     }
-    return retry;
+    return timeout;
   }
 
   /** Returns the task's name, which is also the name of the side effect in the journal. */
@@ -153,6 +167,11 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
   /** Returns the default retry policy, if one is set. */
   public Optional<RetryPolicy> retry() {
     return Optional.ofNullable(retry);
+  }
+
+  /** Returns the default time limit of an attempt, if one is set. */
+  public Optional<Duration> timeout() {
+    return Optional.ofNullable(timeout);
   }
 
   @Override

@@ -81,8 +81,7 @@ public interface WorkflowContext {
    * executes it. While no worker is available, the call waits. This wait does not count as an
    * attempt or against an attempt's timeouts.
    *
-   * <p>The call throws an {@link IllegalStateException} unless the type or the effect has a retry
-   * policy.
+   * <p>A task has the defaults of any side effect, and needs a time limit on its type or its call.
    */
   <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
       TaskType<I, O> type, I input);

@@ -1504,8 +1504,8 @@ components:
         workflow: {type: string, description: "The workflow ID"}
         workflowType: {type: string}
         attempt: {type: integer, description: "Starts at 1"}
-        idempotencyKey: {type: string, description: "The same for every execution of this attempt"}
-        operationKey: {type: string, description: "The same for all attempts of the task; deduplicate by this key"}
+        idempotencyKey: {type: string, description: "The key to send to a service. All attempts of an at-least-once task share it"}
+        operationKey: {type: string, description: "The same for all attempts of the task"}
         fencingToken: {type: integer, format: int64, description: "Increases when the workflow moves to another owner"}
         headers: {type: object, additionalProperties: {type: string}}
         leaseMs: {type: integer}

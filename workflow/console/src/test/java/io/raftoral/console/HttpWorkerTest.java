@@ -68,6 +68,7 @@ class HttpWorkerTest {
           (context, task) -> {
             TaskType<String, Page> type =
                 TaskType.of(task, String.class, Page.class)
+                    .withTimeout(Duration.ofDays(1))
                     .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(1)));
             try {
               Page page = context.task(type, "input of " + task).call();
@@ -101,7 +102,7 @@ class HttpWorkerTest {
           String.class,
           (context, task) -> {
             TaskType<String, String> type =
-                TaskType.of(task, String.class, String.class).withRetry(RetryPolicy.NONE);
+                TaskType.of(task, String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
             try {
               return context
                   .task(type, "")
@@ -123,6 +124,7 @@ class HttpWorkerTest {
               context
                   .task(
                       TaskType.of(context.workflowId(), Object.class, Object.class)
+                          .withTimeout(Duration.ofDays(1))
                           .withRetry(RetryPolicy.NONE),
                       input)
                   .call());

@@ -52,6 +52,7 @@ class PythonWorkerIT {
 
   private static final TaskType<Book, Integer> COUNT_WORDS =
       TaskType.of("count-words", Book.class, Integer.class)
+          .withTimeout(Duration.ofDays(1))
           .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(10)));
 
   /** Counts the words of a book with the given number of pages, each of three words. */
@@ -81,6 +82,7 @@ class PythonWorkerIT {
             return context
                 .task(
                     TaskType.of(context.workflowId(), Price.class, Price.class)
+                        .withTimeout(Duration.ofDays(1))
                         .withRetry(RetryPolicy.NONE),
                     price)
                 .withHeartbeatTimeout(Duration.ofMillis(1_500))

@@ -15,6 +15,7 @@ final class AsyncWorker {
 
   private static final TaskType<Approval.Wish, String> QUOTE =
       TaskType.of("quote", Approval.Wish.class, String.class)
+          .withTimeout(Duration.ofDays(1))
           .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)));
 
   static final WorkflowType<Approval.Wish, String> PURCHASE =

@@ -15,6 +15,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -35,6 +36,7 @@ class TaskHandlerTest {
 
   private static final TaskType<List<Item>, Integer> TOTAL =
       TaskType.of("total", new TypeRef<List<Item>>() {}, new TypeRef<Integer>() {})
+          .withTimeout(Duration.ofDays(1))
           .withRetry(RetryPolicy.NONE);
 
   private static final WorkflowType<String, String> ORDER =
@@ -64,7 +66,7 @@ class TaskHandlerTest {
   @TempDir private Path directory;
 
   private static <O> TaskType<String, O> task(String name, Class<O> result) {
-    return TaskType.of(name, String.class, result).withRetry(RetryPolicy.NONE);
+    return TaskType.of(name, String.class, result).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
   }
 
   /** The input type is known only through the subclass. */

@@ -31,6 +31,7 @@ class CorrectApplicationTest {
   private static final SimulatedCall REMOTE = SimulatedCall.taking(Duration.ofMillis(200));
   static final TaskType<Integer, Integer> PAY =
       TaskType.of("payOnAWorker", Integer.class, Integer.class)
+          .withTimeout(Duration.ofDays(1))
           .withRetry(RetryPolicy.exponential(4, Duration.ofSeconds(1)));
 
   @DistributedWorkflow

@@ -85,6 +85,7 @@ class HoldTest {
               context
                   .task(
                       TaskType.of("ship", String.class, String.class)
+                          .withTimeout(Duration.ofDays(1))
                           .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(10))),
                       input)
                   .call());

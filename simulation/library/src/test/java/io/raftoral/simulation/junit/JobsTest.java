@@ -24,11 +24,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests jobs: workflows that consist of a single task, created with {@code TaskType.asJob}. */
 class JobsTest {
+  private static final Duration LIMIT = Duration.ofMinutes(1);
   private static final RetryPolicy RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
   private static final TaskType<String, String> MAIL =
-      TaskType.of("mail", String.class, String.class).withRetry(RETRY);
+      TaskType.of("mail", String.class, String.class).withTimeout(LIMIT).withRetry(RETRY);
   private static final TaskType<String, String> REMOTE_MAIL =
-      TaskType.of("remote-mail", String.class, String.class).withRetry(RETRY);
+      TaskType.of("remote-mail", String.class, String.class).withTimeout(LIMIT).withRetry(RETRY);
 
   private final Set<String> keys = new HashSet<>();
   private final WorkflowType<String, String> job = MAIL.asJob(this::send);
@@ -42,7 +43,7 @@ class JobsTest {
           .build();
 
   private String send(String to, EffectContext effect) throws IOException {
-    keys.add(effect.operationKey());
+    keys.add(effect.idempotencyKey());
     if (effect.attempt() < 2 || to.isEmpty()) {
       throw new IOException("attempt " + effect.attempt() + " failed");
     }
@@ -80,10 +81,10 @@ class JobsTest {
   }
 
   @Test
-  void jobNeedsARetryPolicy() {
+  void jobNeedsATimeLimit() {
     assertThatThrownBy(() -> TaskType.of("once", String.class, String.class).asJob(this::send))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("withRetry");
+        .hasMessageContaining("withTimeout");
   }
 
   @Test

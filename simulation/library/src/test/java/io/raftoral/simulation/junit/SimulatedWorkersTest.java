@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 class SimulatedWorkersTest {
   private static final TaskType<String, String> RENDER =
       TaskType.of("render", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
           .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)));
 
   @DistributedWorkflow
@@ -165,7 +166,7 @@ class SimulatedWorkersTest {
   @Test
   void taskInsertedBeforeARecordedOneBlocksInsteadOfRepeatingIt() {
     TaskType<String, String> unhandled =
-        TaskType.of("print", String.class, String.class).withRetry(RetryPolicy.NONE);
+        TaskType.of("print", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
     var before =
         open((context, _) ->
             context.task(RENDER, "invoice").call() + context.task(unhandled, "").call());
@@ -456,14 +457,5 @@ class SimulatedWorkersTest {
     assertThatThrownBy(cluster.start(type, "w", "a")::result)
         .hasMessageContaining("the input of task render in w has 1048578 bytes")
         .hasMessageContaining("the task was not run");
-  }
-
-  @Test
-  void aTaskNeedsARetryPolicy() {
-    var type =
-        open((context, input) ->
-            context.task(TaskType.of("bare", String.class, String.class), input).call());
-    assertThatThrownBy(cluster.start(type, "w", "a")::result)
-        .hasMessageContaining("task bare has no retry policy");
   }
 }

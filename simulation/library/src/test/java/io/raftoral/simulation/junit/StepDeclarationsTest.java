@@ -19,6 +19,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,7 @@ class StepDeclarationsTest {
   void aTaskCallAddsToTheListOfItsPolicy() {
     TaskType<String, Integer> task =
         TaskType.of("send", String.class, Integer.class)
+            .withTimeout(Duration.ofDays(1))
             .withRetry(
                 RetryPolicy.exponential(4, ofSeconds(1))
                     .notExecutedOn(List.of(IllegalStateException.class)));

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class TaskAdoptionTest {
   private static final TaskType<String, String> RENDER =
-      TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.NONE);
+      TaskType.of("render", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
 
   private enum OldFormat {
     PDF
@@ -116,7 +116,7 @@ class TaskAdoptionTest {
     cluster
         .client()
         .worker()
-        .handle(TaskType.of("render", OldFormat.class, String.class), (_, _) -> "old")
+        .handle(TaskType.of("render", OldFormat.class, String.class).withTimeout(Duration.ofDays(1)), (_, _) -> "old")
         .start();
   }
 

@@ -15,6 +15,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.restart.RestartPoint;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A restart warns if a waiting step may have begun before a failover, and only then. */
 class UnrecordedAttemptTest {
   private static final TaskType<String, String> CHARGE =
-      TaskType.of("charge", String.class, String.class).withRetry(RetryPolicy.NONE);
+      TaskType.of("charge", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
 
   private static final WorkflowType<String, String> PAYMENT =
       WorkflowType.<String, String>of(

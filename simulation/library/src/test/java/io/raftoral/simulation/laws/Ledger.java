@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
 public final class Ledger {
   public static final TaskType<String, String> TASK =
       TaskType.of("task", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
           .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
   /** Long enough for several requests to commit while a call is in flight. */

@@ -102,7 +102,7 @@ final class PaymentSource {
         .replace("$REFUND_RETRY", "attempts = " + REFUND_ATTEMPTS + ", backoff = \"45m\"")
         .replace("$FINISH", finishes ? "" : ", finishOnCancel = false")
         .replace("$WAIT", waits ? ", thenWait = true" : "")
-        .replace("$TASK_FINISH", finishes ? ".withFinishOnCancel()" : "")
+        .replace("$TASK_FINISH", finishes ? "" : ".withFinishOnCancel(false)")
         .replace(
             "$TASK_OPTIONS",
             ".withTimeout(Duration.ofMillis(" + TIMEOUT_MS + "))" + (waits ? ".thenWait()" : ""));

@@ -166,7 +166,7 @@ final class SurplusSource {
             when(pay, Option.NOT_EXECUTED_ON_DOWN, ".notExecutedOn(List.of(Bank.Down.class))"),
             when(pay, Option.NOT_ON_LOST_REPLY, ".notOn(List.of(UncheckedIOException.class))"),
             when(pay, Option.AT_MOST_ONCE, ".withDelivery(Delivery.AT_MOST_ONCE)"),
-            pay.has(Option.INTERRUPTIBLE) ? "" : ".withFinishOnCancel()");
+            pay.has(Option.INTERRUPTIBLE) ? ".withFinishOnCancel(false)" : "");
   }
 
   private static String when(Statement pay, Option option, String text) {

@@ -12,6 +12,7 @@ import io.raftoral.workflow.lint.LintPolicy;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -93,7 +94,7 @@ class RegistrationTest {
 
   @Test
   void jobsLogNothing() {
-    var task = TaskType.of("mail", String.class, String.class).withRetry(RetryPolicy.NONE);
+    var task = TaskType.of("mail", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
     assertThat(logOf(task.asJob(), task.asJob((to, _) -> to))).isEmpty();
   }
 

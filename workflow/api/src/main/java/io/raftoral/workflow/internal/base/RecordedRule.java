@@ -22,6 +22,12 @@ public enum RecordedRule {
    */
   STEP_DEFAULTS(Scope.EDITION, 3),
 
+  /**
+   * Tasks and jobs have those defaults too, and all attempts of a library's step share one key.
+   * Protects a task without a time limit, and the key of an attempt in flight.
+   */
+  TASK_DEFAULTS(Scope.JOURNAL, 11),
+
   /** Calls of services' side effects are steps. Protects entries after an unrecorded call. */
   SERVICE_STEPS(Scope.EDITION, 2),
 
@@ -249,6 +255,9 @@ public enum RecordedRule {
   /** The edition that every new run records. */
   public static final int CURRENT_EDITION = 3;
 
+  /** The rules of later formats build on the current edition, so no older one has them. */
+  private static final int LAST_FORMAT_WITH_EDITIONS = 10;
+
   /** The number in a run's record that decides whether it has a rule. */
   private enum Scope {
     /** The run's edition. Releases 0.6.0 to 0.10.0 let a workflow type choose it. */
@@ -274,12 +283,12 @@ public enum RecordedRule {
 
   /** Whether a run with these numbers in its record has this rule. */
   public boolean appliesTo(int edition, int runFormat, int journalFormat) {
-    return isIn(
-        switch (scope) {
-          case EDITION -> edition;
-          case RUN -> runFormat;
-          case JOURNAL -> journalFormat;
-        });
+    return switch (scope) {
+      case EDITION -> isIn(edition);
+      case RUN -> isIn(runFormat);
+      case JOURNAL ->
+          isIn(journalFormat) && (since <= LAST_FORMAT_WITH_EDITIONS || edition == CURRENT_EDITION);
+    };
   }
 
   /** Returns the first format or edition that has this rule. */

@@ -207,6 +207,7 @@ final class TaskCodec {
         .setName(effect.effect())
         .setAttempt(effect.attempt())
         .setIdempotencyKey(effect.idempotencyKey())
+        .setAttemptKey(execution.attemptKey())
         .setOperationKey(effect.operationKey())
         .setFencingToken(effect.fencingToken())
         .setNode(effect.node())
@@ -236,6 +237,7 @@ final class TaskCodec {
             WireCodec.decode(in.getHeadersList()),
             in.getMayHaveBegun(),
             EffectCounts.NONE),
+        in.getAttemptKey().isEmpty() ? in.getIdempotencyKey() : in.getAttemptKey(),
         new TreeMap<>(in.getCountsMap()),
         in.getMaxPayloadBytes());
   }

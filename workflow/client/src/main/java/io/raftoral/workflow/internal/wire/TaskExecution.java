@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param progress the latest progress of an earlier attempt, sealed like the input; empty if there
  *     is none
  * @param effect the attempt's keys and headers; its progress and counts are not sent
+ * @param attemptKey the key that the effect's own progress would supply
  * @param counts the run's counters before this attempt
  * @param maxPayloadBytes the node's limit for the JSON of a result or of progress
  */
@@ -22,6 +23,7 @@ public record TaskExecution(
     byte[] input,
     byte[] progress,
     EffectContext effect,
+    String attemptKey,
     Map<String, Long> counts,
     int maxPayloadBytes) {
   /** The maximum length of an ID. */
@@ -50,7 +52,7 @@ public record TaskExecution(
 
   /** Returns a copy with another ID. */
   public TaskExecution withId(String changed) {
-    return new TaskExecution(changed, input, progress, effect, counts, maxPayloadBytes);
+    return new TaskExecution(changed, input, progress, effect, attemptKey, counts, maxPayloadBytes);
   }
 
   /** Returns the attempt's context with a worker's own progress and counters. */
@@ -73,7 +75,7 @@ public record TaskExecution(
   /** Returns an upper bound for the encoded size. */
   public long maxBytes() {
     long chars =
-        id.length() + effect.workflowId().length() + 2L * effect.idempotencyKey().length() + 512;
+        id.length() + effect.workflowId().length() + 3L * attemptKey.length() + 512;
     for (Map.Entry<String, String> header : effect.headers().entrySet()) {
       chars += header.getKey().length() + header.getValue().length() + 4;
     }

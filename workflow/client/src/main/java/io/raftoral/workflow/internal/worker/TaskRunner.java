@@ -8,6 +8,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TaskBody;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.internal.base.AttemptKeySource;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.ValueRelay;
@@ -32,7 +33,7 @@ import org.slf4j.MDC;
  * Runs one attempt of a task on the calling thread: decodes its input, calls the handler, and
  * encodes the result.
  */
-final class TaskRunner implements EffectProgress, EffectCounts {
+final class TaskRunner implements EffectProgress, EffectCounts, AttemptKeySource {
   private static final Logger LOG = QueuedLog.of(TaskRunner.class);
   private static final Payloads PAYLOADS = Payloads.ofRequests();
   private static final long CODEC_RETRY_MS = 250;
@@ -222,6 +223,11 @@ final class TaskRunner implements EffectProgress, EffectCounts {
         what,
         (envelopes.areSecret() ? SealedResults.redacted(failure) : failure).causes());
     return failure;
+  }
+
+  @Override
+  public String attemptKey() {
+    return execution.attemptKey();
   }
 
   @Override

@@ -70,6 +70,7 @@ class TaskCodecTest {
                           Map.of("h", "v"),
                           false,
                           EffectCounts.NONE),
+                      "a",
                       Map.of("cents", 5L),
                       1_024)),
               Map.of("n1.a.0", new Tasks.Receipt(Tasks.Verdict.DUPLICATE, "why")),

@@ -11,7 +11,6 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
@@ -244,17 +243,6 @@ class StepDefaultsTest {
             }))
         .assertResult("declined");
     assertThat(service.calls).hasSize(1);
-  }
-
-  @Test
-  void aJobKeepsItsOptionsAndItsKeys() {
-    WorkflowType<String, String> job =
-        TaskType.of("w", String.class, String.class)
-            .withRetry(RetryPolicy.exponential(2, SECOND))
-            .asJob((_, _) -> service.call());
-
-    assertThat(RacingCluster.running(job).finish().summary().status()).isEqualTo(RunStatus.FAILED);
-    assertThat(service.calls).map(EffectContext::idempotencyKey).hasSize(2).doesNotHaveDuplicates();
   }
 
   @ParameterizedTest

@@ -20,7 +20,7 @@ class WithdrawnOfferTest {
     TaskBoard.Offer offer = board.offer("render", "w", 0, () -> {});
     offer.withdraw(true);
 
-    var execution = new TaskExecution("", new byte[0], new byte[0], null, Map.of(), 1);
+    var execution = new TaskExecution("", new byte[0], new byte[0], null, "", Map.of(), 1);
     offer.start(execution, 0, Epoch.NONE, () -> {});
 
     assertThat(board.serve(new Request.AwaitTasks("n1", "worker", List.of("render")))).isNotDone();

@@ -61,7 +61,7 @@ class LargeValueRequestsTest {
               })
           .withSearchable("customer", "tag");
   private static final TaskType<String, String> ECHO =
-      TaskType.of("echo", String.class, String.class);
+      TaskType.of("echo", String.class, String.class).withTimeout(Duration.ofDays(1));
   private static final WorkflowType<Integer, String> TASK =
       WorkflowType.of(
           "task",

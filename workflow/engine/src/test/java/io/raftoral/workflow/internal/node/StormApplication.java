@@ -102,6 +102,7 @@ final class StormApplication {
    */
   private static TaskType<Step, Receipt> task(String name) {
     return TaskType.of(name, Step.class, Receipt.class)
+        .withTimeout(Duration.ofDays(1))
         .withRetry(RetryPolicy.exponential(10, Duration.ofMillis(10)));
   }
 

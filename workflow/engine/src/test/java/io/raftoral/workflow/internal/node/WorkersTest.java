@@ -65,6 +65,7 @@ class WorkersTest {
 
   private static TaskType<String, Integer> task(String name) {
     return TaskType.of(name, String.class, Integer.class)
+        .withTimeout(Duration.ofDays(1))
         .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(1)));
   }
 
@@ -385,6 +386,7 @@ class WorkersTest {
   void aFailureWithARetryDelayHasItsOwnTypeAndIsARetryLaterException(@TempDir Path directory) {
     var pay =
         TaskType.of("pay", String.class, String.class)
+            .withTimeout(Duration.ofDays(1))
             .withRetry(
                 RetryPolicy.exponential(2, Duration.ofMillis(1))
                     .notExecutedOn(List.of(RetryLaterException.class)));

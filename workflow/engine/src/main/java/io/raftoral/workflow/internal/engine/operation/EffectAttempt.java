@@ -460,6 +460,8 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     BodyExecution<T> body = outcomes.body();
     if (oldKeyIsInDoubt
         && !options.leavesNothing()
+        // A worker does not report which key it has used.
+        && options.task() == null
         && body != null
         && body.hasReadIdempotencyKey()) {
       context.warn(
@@ -467,7 +469,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
           "step "
               + options.name()
               + " was retried with a new idempotencyKey() after an attempt that may have succeeded; check that it did not take effect twice."
-              + " Send operationKey() until the stored runs of editions 1 and 2 have ended");
+              + " Send operationKey() until the runs that older releases started have ended");
     }
     String write =
         options.body() instanceof ExceptionRebuilder woven ? woven.unrecordedWrite() : null;
@@ -494,7 +496,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   }
 
   /**
-   * Whether code of an older edition may have sent another key than this attempt's idempotency key:
+   * Whether code of an older release may have sent another key than this attempt's idempotency key:
    * in an earlier attempt, or in an interrupted execution of this one.
    */
   private boolean isOldKeyInDoubt() {

@@ -104,6 +104,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
         new EffectCall<>(context, task.type().name(), task.type().resultType(), null);
     call.task = task;
     call.retry = task.type().retry().orElse(null);
+    call.timeoutMs = task.type().timeout().map(RunContext::saturatedMs).orElse(NO_LIMIT);
     return call;
   }
 
@@ -258,13 +259,6 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
               + name
               + " cannot combine thenWait with a total timeout; limit each attempt with withTimeout");
     }
-    if (task != null && retry == null) {
-      throw new IllegalStateException(
-          "task "
-              + name
-              + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
-              + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
-    }
     if (Boolean.TRUE.equals(finishOnCancel) && timeoutMs == NO_LIMIT) {
       throw new IllegalStateException(
           "effect "
@@ -277,14 +271,20 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
               + name
               + " is read-only, so it has no outcome to verify: remove readOnly if it changes something, or else withVerify");
     }
-    boolean isApplicationStep = task == null && !(body instanceof LibraryStep);
-    boolean hasDefaults = isApplicationStep && context.hasStepDefaults();
+    boolean isLocalStep = task == null && !(body instanceof LibraryStep);
+    boolean isTaskOrJob = task != null || body instanceof LibraryStep.Job;
+    boolean hasDefaults =
+        isLocalStep
+            ? context.hasStepDefaults()
+            : isTaskOrJob && context.has(RecordedRule.TASK_DEFAULTS);
     if (hasDefaults) {
       requireTimeLimit();
     }
     RetryPolicy policy = retry;
     boolean waits = thenWait;
-    boolean hasDefaultRetry = policy == null && hasDefaults && delivery == Delivery.AT_LEAST_ONCE;
+    // Older releases rejected a task without a policy, so no stored run depends on its absence.
+    boolean hasDefaultRetry =
+        policy == null && (hasDefaults || isTaskOrJob) && delivery == Delivery.AT_LEAST_ONCE;
     if (hasDefaultRetry) {
       boolean isBrief = !thenWait && context.branch().scope().delaysUpdate();
       policy = isBrief ? UPDATE_RETRY : DEFAULT_RETRY;
@@ -319,7 +319,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 platformThread,
                 input,
                 fingerprints,
-                keyScope(hasDefaults),
+                keyScope(isLocalStep),
                 hasDefaults,
                 hasDefaultRetry))
         .call();
@@ -339,7 +339,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
           .block(
               RunProblem.of(
                   RunProblem.Kind.DIVERGED,
-                  "side effect "
+                  (task == null ? "side effect " : "task ")
                       + name
                       + " has no time limit: add "
                       + (body instanceof ExceptionRebuilder
@@ -361,10 +361,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
             policy.jitter());
   }
 
-  private KeyScope keyScope(boolean hasDefaults) {
-    if (!hasDefaults || delivery == Delivery.AT_MOST_ONCE) {
+  private KeyScope keyScope(boolean isLocalStep) {
+    if (delivery == Delivery.AT_MOST_ONCE || isLocalStep && !context.hasStepDefaults()) {
       return KeyScope.ATTEMPT;
     }
-    return context.has(RecordedRule.STEP_DEFAULTS) ? KeyScope.CALL : KeyScope.REMAINING_ATTEMPTS;
+    return context.has(isLocalStep ? RecordedRule.STEP_DEFAULTS : RecordedRule.TASK_DEFAULTS)
+        ? KeyScope.CALL
+        : KeyScope.REMAINING_ATTEMPTS;
   }
 }

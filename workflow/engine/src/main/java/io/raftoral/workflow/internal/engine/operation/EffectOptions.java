@@ -60,7 +60,7 @@ record EffectOptions<T extends @Nullable Object>(
     CALL,
 
     /**
-     * A stored run of an older edition, whose class opts in. Older code may have begun the current
+     * A stored run that began with a key per attempt. An older release may have begun the current
      * attempt with its own key, so the attempt keeps that key, and passes it on if it fails.
      */
     REMAINING_ATTEMPTS

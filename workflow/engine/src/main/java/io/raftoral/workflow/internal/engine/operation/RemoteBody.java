@@ -283,6 +283,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         sealedInput,
         fits ? sealedProgress : new byte[0],
         effect,
+        effect.attemptKey(),
         effect.counts().sums(),
         context.services().config().limits().maxPayloadBytes());
   }
