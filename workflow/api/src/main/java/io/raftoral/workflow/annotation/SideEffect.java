@@ -83,8 +83,8 @@ public @interface SideEffect {
    * If unstated, every exception is subject to the {@link #retry} policy. List the business
    * failures here, such as a declined card. These exceptions and their subclasses are thrown at
    * once, without a retry. They add to {@link SideEffectDefaults#notOn} and {@link Retry#notOn}.
-   * Causes are ignored, so unwrap a {@code CompletionException} or {@code ExecutionException} in
-   * the body.
+   * Causes are ignored, but a {@code CompletionException} or {@code ExecutionException} around a
+   * listed exception is removed.
    */
   Class<? extends Throwable>[] notOn() default {};
 

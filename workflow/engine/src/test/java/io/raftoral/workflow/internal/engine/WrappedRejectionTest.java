@@ -1,27 +1,26 @@
 package io.raftoral.workflow.internal.engine;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A business failure inside a future's exception is retried, and the node says why. */
-@Isolated // Replaces System.err.
+/** A future's exception does not hide a failure that decides about a step's retry. */
 class WrappedRejectionTest {
   private static Exception declined() {
     return new NumberFormatException("card 4242");
@@ -38,11 +37,28 @@ class WrappedRejectionTest {
     }
 
     public String run(String order) throws Exception {
-      return charge();
+      try {
+        return order.equals("once") ? chargeOnce() : charge();
+      } catch (NumberFormatException declined) {
+        return "declined " + declined.getMessage();
+      }
     }
 
     @SideEffect(timeout = "10s", notOn = IllegalArgumentException.class)
     private String charge() throws Exception {
+      return call();
+    }
+
+    @SideEffect(
+        timeout = "10s",
+        delivery = Delivery.AT_MOST_ONCE,
+        notExecutedOn = UnsupportedOperationException.class,
+        retry = @Retry(attempts = 2))
+    private String chargeOnce() throws Exception {
+      return call();
+    }
+
+    private String call() throws Exception {
       Exception failure = bank.failures().poll();
       if (failure != null) throw failure;
       return "paid";
@@ -66,45 +82,40 @@ class WrappedRejectionTest {
 
   @ParameterizedTest
   @MethodSource("wrappedRejections")
-  void onlyTheFirstAttemptLogsHowToUnwrap(Exception wrapped) {
-    assertThat(warningsAfter(wrapped, wrapped, wrapped))
-        .singleElement()
-        .asString()
-        .contains("WARN", "charge", "order-1", "NumberFormatException", "getCause()")
-        .contains(wrapped.getClass().getName())
-        .doesNotContain("4242");
-  }
-
-  @Test
-  void anOutageBeforeTheRejectionDoesNotHideIt() {
-    Exception wrapped = new CompletionException(declined());
-
-    assertThat(warningsAfter(new IOException("reset"), wrapped, wrapped)).hasSize(1);
+  void theCodeReceivesTheRejectionAtOnce(Exception wrapped) {
+    assertThat(resultAfter("", wrapped)).isEqualTo("\"declined card 4242\"");
   }
 
   @ParameterizedTest
   @MethodSource("otherFailures")
-  void otherFailuresLogNoAdvice(Exception failure) {
-    assertThat(warningsAfter(failure)).isEmpty();
+  void otherFailuresAreRetried(Exception failure) {
+    assertThat(resultAfter("", failure)).isEqualTo("\"paid\"");
   }
 
-  /** Also checks that every failure is retried. */
-  private static List<String> warningsAfter(Exception... failures) {
-    Bank bank = new Bank(new ArrayDeque<>(List.of(failures)));
+  @Test
+  void aWrappedExceptionStillProvesThatNothingWasExecuted() {
+    Exception wrapped = new CompletionException(new UnsupportedOperationException());
+
+    assertThat(resultAfter("once", wrapped)).isEqualTo("\"paid\"");
+  }
+
+  @Test
+  void aWrappedRequestToRetryLaterKeepsItsDelay() {
+    Exception wrapped =
+        new CompletionException(new RetryLaterException(Duration.ofHours(1), new IOException()));
+
+    assertThat(resultAfter("", wrapped)).isNull();
+  }
+
+  /** Returns the run's result after ten seconds, or null. */
+  private static @Nullable String resultAfter(String order, Exception failure) {
+    Bank bank = new Bank(new ArrayDeque<>(List.of(failure)));
     DeployedCluster cluster =
         new DeployedCluster(OwnersMode.LEADER, DeployedCluster.build(Payment.class, bank));
-    PrintStream err = System.err;
-    ByteArrayOutputStream log = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(log, true, UTF_8));
-    try {
-      cluster.start("order-1", "''");
-      cluster.three.advance(10_000);
-      QueuedLog.awaitWritten();
-    } finally {
-      System.setErr(err);
-    }
+    cluster.start("order-1", "'" + order + "'");
+    cluster.three.advance(10_000);
+
     assertThat(bank.failures()).isEmpty();
-    assertThat(cluster.describe("order-1").result()).isEqualTo("\"paid\"");
-    return log.toString(UTF_8).lines().filter(line -> line.contains("notOn")).toList();
+    return cluster.describe("order-1").result();
   }
 }

@@ -139,9 +139,6 @@ final class AttemptOutcomes<T extends @Nullable Object> {
               toFailure(facts, Objects.requireNonNull(execution.thrown()));
           case EXPIRED_BEFORE_START, CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> Result.UNKNOWN;
         };
-    if (facts.failure() != null) {
-      warnIfRejectionIsWrapped(facts.failure());
-    }
     if (facts.body() == Body.FAILED && options.task() == null) {
       branch.incarnation().chargeCallStack();
     }
@@ -154,22 +151,6 @@ final class AttemptOutcomes<T extends @Nullable Object> {
       execution.report(EffectStats.Attempt::failed);
     }
     return buildOutcome(verdict, result);
-  }
-
-  /** Warns at the first of consecutive attempts that fail in this way. */
-  private void warnIfRejectionIsWrapped(FailureFacts facts) {
-    Result.Failure rejection = facts.wrappedRejection();
-    Result.Failure previous = attempt.previousFailure;
-    if (rejection != null
-        && (previous == null || rules.factsOf(previous).wrappedRejection() == null)) {
-      LOG.warn(
-          "effect {} of {} threw a {} inside a {}, so it does not count as a business failure:"
-              + " notOn ignores causes. Catch the wrapper in the step's body, and throw its getCause()",
-          options.name(),
-          context.workflowId(),
-          rejection.type(),
-          facts.failure().type());
-    }
   }
 
   /** Returns the outcome of a timeout while the body still occupies the branch's thread. */
@@ -204,7 +185,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     }
     return thrown == null
         ? new AttemptFacts(Body.RETURNED, cancelled, false, null)
-        : new AttemptFacts(Body.FAILED, false, false, rules.factsOf(logFailure(thrown)));
+        : new AttemptFacts(Body.FAILED, false, false, rules.factsOf(logFailure(thrown)).unwrapped());
   }
 
   private Outcome buildOutcome(Verdict verdict, Result bodyResult) {

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.internal.engine.operation;
 
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
+import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.internal.wire.Result;
 import java.io.EOFException;
@@ -19,7 +20,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a failure reveals about whether its attempt took effect. Retries, verifiers and warnings
@@ -54,14 +54,21 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
     return policy.nonRetryable().stream().anyMatch(failure::isA);
   }
 
-  /** Returns the rejection that a future's exception hides from the policy, or null. */
-  Result.@Nullable Failure wrappedRejection() {
+  /** Removes a future's wrappers if they hide an exception that decides about the retry. */
+  FailureFacts unwrapped() {
     Result.Failure cause = failure.origin().cause();
-    if (cause == null || isRejection() || FUTURE_WRAPPERS.stream().noneMatch(failure::isA)) {
-      return null;
+    if (cause == null || decidesRetry() || FUTURE_WRAPPERS.stream().noneMatch(failure::isA)) {
+      return this;
     }
-    FailureFacts inner = new FailureFacts(cause, policy);
-    return inner.isRejection() ? cause : inner.wrappedRejection();
+    FailureFacts inner = new FailureFacts(cause, policy).unwrapped();
+    return inner.decidesRetry() ? inner : this;
+  }
+
+  private boolean decidesRetry() {
+    return isRejection()
+        || provesNotExecuted()
+        || failure.isA(RetryRules.RETURNED)
+        || failure.isA(RetryLaterException.class.getName());
   }
 
   /** Whether the exception itself is an interrupt or timeout, which may have cut a call short. */
