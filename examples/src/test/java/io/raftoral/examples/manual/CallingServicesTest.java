@@ -67,7 +67,7 @@ class CallingServicesTest {
         delivery = AT_MOST_ONCE,
         timeout = "10s",
         notOn = MailRejectedException.class,
-        notExecutedOn = {ConnectException.class, RetryLaterException.class},
+        notExecutedOn = RetryLaterException.class,
         retry = @Retry(attempts = 30, maxBackoff = "10m", thenWait = true))
     private void send(String address) throws IOException {
       mail.send(address);
@@ -149,12 +149,19 @@ class CallingServicesTest {
   }
 
   @Test
-  void aRefusedConnectionAndARateLimitAreRetriedWithoutAWarning() {
+  void aRefusedConnectionIsNotRetriedBecauseItMayFollowARedirect() {
     mail.failures.add(new ConnectException("refused"));
+
+    assertNoticeEnds(RunStatus.FAILED);
+    assertThat(mail.requests).hasSize(1);
+  }
+
+  @Test
+  void aRateLimitIsRetriedWithoutAWarning() {
     mail.failures.add(new RetryLaterException(Duration.ofMinutes(1), new IOException("429")));
 
     assertNoticeEnds(RunStatus.COMPLETED);
-    assertThat(mail.requests).hasSize(3);
+    assertThat(mail.requests).hasSize(2);
   }
 
   static Stream<Exception> doubtfulFailures() {
@@ -182,7 +189,7 @@ class CallingServicesTest {
   }
 
   @Test
-  void aSecondRequestThatCannotConnectSkipsTheVerifier() {
+  void aSecondRequestThatCannotConnectIsVerifiedToo() {
     VirtualCluster.of(3)
         .register(VerifiedNotice.class, mail)
         .run(cluster -> {
@@ -190,8 +197,7 @@ class CallingServicesTest {
           assertThat(cluster.start(VerifiedNotice::run, "a").result()).isEqualTo("found");
 
           mail.failures.addAll(List.of(new IOException("reset"), new ConnectException()));
-          assertThat(Runs.end(cluster.start(VerifiedNotice::run, "b")::result))
-              .isEqualTo(RunStatus.FAILED);
+          assertThat(cluster.start(VerifiedNotice::run, "b").result()).isEqualTo("found");
         });
   }
 

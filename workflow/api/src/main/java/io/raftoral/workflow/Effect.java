@@ -131,11 +131,10 @@ public interface Effect<T extends @Nullable Object> {
 
   /**
    * Sets a verifier that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect
-   * after a node failure or timeout. Without a verifier, the workflow receives an {@link
-   * OutcomeUnknownException}.
+   * after a node failure, a timeout or any exception. Without a verifier, the first two give the
+   * workflow an {@link OutcomeUnknownException}.
    *
-   * <p>The body must make one request, so turn off the HTTP client's own retries. If a second
-   * request cannot connect, the engine assumes that nothing happened, and skips the verifier.
+   * <p>The body must make one request, so turn off the HTTP client's own retries and redirects.
    */
   Effect<T> withVerify(EffectVerifier<T> verifier);
 

@@ -12,8 +12,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import com.example.http.FailingServer.Failure;
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -49,12 +51,7 @@ class AutomaticRetriesTest {
   @Test
   void theJdkClientRepeatsNoPost() throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
-      assertRepeatsAfter(uri ->
-          client
-              .send(
-                  HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString(BODY)).build(),
-                  BodyHandlers.discarding())
-              .statusCode());
+      assertRepeatsAfter(jdk(client));
     }
   }
 
@@ -89,15 +86,7 @@ class AutomaticRetriesTest {
 
   @Test
   void reactorNettyRepeatsNoPostThatItHasSent() throws Exception {
-    var client = reactor.netty.http.client.HttpClient.create();
-
-    assertRepeatsAfter(uri ->
-        client
-            .post()
-            .uri(uri)
-            .send(ByteBufMono.fromString(Mono.just(BODY)))
-            .responseSingle((response, body) -> body.then(Mono.just(response.status().code())))
-            .block());
+    assertRepeatsAfter(reactorNetty());
   }
 
   @Test
@@ -105,6 +94,66 @@ class AutomaticRetriesTest {
     assertRepeatsAfter(spring(RestClient.create()), STATUS_429, STATUS_503, STATUS_503_RETRY_NOW);
     assertRepeatsAfter(
         spring(RestClient.builder().requestFactory(new JdkClientHttpRequestFactory()).build()));
+  }
+
+  @Test
+  void theSettingsTurnOffRedirects() throws Exception {
+    try (HttpClient jdk = HttpClient.newHttpClient();
+        var standard = HttpClients.createDefault();
+        var direct = HttpClients.custom().disableRedirectHandling().build()) {
+      assertFollowsRedirect(false, jdk(jdk));
+      assertFollowsRedirect(false, reactorNetty());
+      assertFollowsRedirect(true, urlConnection(false));
+      assertFollowsRedirect(false, urlConnection(true));
+      assertFollowsRedirect(true, okHttp(new OkHttpClient(), true));
+      assertFollowsRedirect(
+          false, okHttp(new OkHttpClient.Builder().followRedirects(false).build(), true));
+      assertFollowsRedirect(true, apache(standard));
+      assertFollowsRedirect(false, apache(direct));
+      assertFollowsRedirect(
+          false,
+          spring(RestClient.builder().requestFactory(new JdkClientHttpRequestFactory()).build()));
+    }
+  }
+
+  private static void assertFollowsRedirect(boolean follows, Post post) throws Exception {
+    HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.getRequestBody().readAllBytes();
+            exchange.getResponseHeaders().add("Location", "/sent");
+            exchange.sendResponseHeaders(exchange.getRequestMethod().equals("POST") ? 303 : 200, -1);
+          }
+        });
+    server.start();
+    try {
+      URI uri = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/mail");
+      assertEquals(follows ? 200 : 303, post.send(uri));
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  private static Post jdk(HttpClient client) {
+    return uri ->
+        client
+            .send(
+                HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString(BODY)).build(),
+                BodyHandlers.discarding())
+            .statusCode();
+  }
+
+  private static Post reactorNetty() {
+    var client = reactor.netty.http.client.HttpClient.create();
+    return uri ->
+        client
+            .post()
+            .uri(uri)
+            .send(ByteBufMono.fromString(Mono.just(BODY)))
+            .responseSingle((response, body) -> body.then(Mono.just(response.status().code())))
+            .block();
   }
 
   private static void assertRepeatsAfter(Post post, Failure... expected) throws Exception {
@@ -135,6 +184,7 @@ class AutomaticRetriesTest {
       connection.setDoOutput(true);
       if (streamed) {
         connection.setFixedLengthStreamingMode(BODY.length());
+        connection.setInstanceFollowRedirects(false);
       }
       try (var out = connection.getOutputStream()) {
         out.write(BODY.getBytes(US_ASCII));

@@ -285,23 +285,23 @@ class StepDefaultsTest {
 
   @ParameterizedTest
   @MethodSource("failuresOfAtMostOnceSteps")
-  void aFailureOfAnAtMostOnceStepIsVerifiedUnlessItIsDefinite(
-      RuntimeException failure, boolean isVerified) {
+  void everyFailureOfAnAtMostOnceStepIsVerifiedAndOnlyADoubtfulOneIsReported(
+      RuntimeException failure, boolean isDoubtful) {
     service.failure = failure;
     String original = failure.getClass().getName();
 
-    runAtMostOnce(OldRules.NONE, Verified.happened("found"))
-        .assertResult(isVerified ? "found" : original);
+    runAtMostOnce(OldRules.NONE, Verified.happened("found")).assertResult("found");
+    runAtMostOnce(OldRules.NONE, Verified.ruledOut()).assertResult(original);
 
     RacingCluster unknown = runAtMostOnce(OldRules.NONE, Verified.unknown());
     unknown.assertResult(original);
-    assertThat(unknown.warningKinds().contains(RunWarning.OUTCOME_UNKNOWN)).isEqualTo(isVerified);
+    assertThat(unknown.warningKinds().contains(RunWarning.OUTCOME_UNKNOWN)).isEqualTo(isDoubtful);
   }
 
   @ParameterizedTest
   @MethodSource("failuresOfAtMostOnceSteps")
   void aStoredEdition2RunAtMostWarnsOfSuchAFailure(
-      RuntimeException failure, boolean isVerified, boolean warns) {
+      RuntimeException failure, boolean isDoubtful, boolean warns) {
     service.failure = failure;
 
     RacingCluster older = runAtMostOnce(OldRules.EDITION_2, Verified.happened("found"));

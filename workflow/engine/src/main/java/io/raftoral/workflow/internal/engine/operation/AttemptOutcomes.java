@@ -193,7 +193,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
       branch.journal().noteEffectInFlight();
     }
     return switch (verdict) {
-      case VALUE, FAILURE -> toOutcome(bodyResult);
+      case VALUE -> toOutcome(bodyResult);
+      case FAILURE -> toOutcome(unlessFoundByVerifier(bodyResult));
       case DOUBTFUL_FAILURE -> toOutcome(verifyFailure(bodyResult));
       case REPORTED_FAILURE -> toOutcome(warnAboutFailure((Result.Failure) bodyResult));
       case UNKNOWN -> toOutcome(verify());
@@ -404,12 +405,26 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     if (verified instanceof Result.Unknown) {
       return warnAboutFailure((Result.Failure) failure);
     }
-    boolean isRuledOut =
-        verified instanceof Result.Failure other && other.type().equals(RetryRules.RULED_OUT);
     boolean mayRetry =
         (attempt.number < options.retry().maxAttempts() || options.thenWait())
             && !rules.factsOf((Result.Failure) failure).isRejection();
-    return isRuledOut && !mayRetry ? markNoEffect((Result.Failure) failure) : verified;
+    return isRuledOut(verified) && !mayRetry ? markNoEffect((Result.Failure) failure) : verified;
+  }
+
+  /**
+   * Asks a declared verifier even about a definite failure, which may be that of a client's second
+   * request. Only a result overrules the failure.
+   */
+  private Result unlessFoundByVerifier(Result failure) {
+    if (options.delivery() != Delivery.AT_MOST_ONCE || !options.verifiesAllFailures()) {
+      return failure;
+    }
+    Result verified = verify();
+    return verified instanceof Result.Unknown || isRuledOut(verified) ? failure : verified;
+  }
+
+  private static boolean isRuledOut(Result verified) {
+    return verified instanceof Result.Failure other && other.type().equals(RetryRules.RULED_OUT);
   }
 
   static Result.Failure markNoEffect(Result.Failure failure) {
