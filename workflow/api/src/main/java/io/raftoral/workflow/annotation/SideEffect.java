@@ -71,8 +71,8 @@ public @interface SideEffect {
    *
    * <ul>
    *   <li>With a {@link #totalTimeout}, the step fails instead of waiting.
-   *   <li>In an update handler, it fails after three attempts, unless it is shielded or part of a
-   *       compensation.
+   *   <li>In an update handler, it fails after three attempts if none can have taken effect, unless
+   *       it is shielded or part of a compensation.
    *   <li>An at-most-once step, and a {@code @Tool} method of the workflow class, make a single
    *       attempt.
    * </ul>

@@ -28,6 +28,9 @@ public enum RecordedRule {
    */
   TASK_DEFAULTS(Scope.JOURNAL, 11),
 
+  /** An update's step keeps retrying while it is in doubt. Protects its third, final failure. */
+  UPDATES_RESOLVE_DOUBT(Scope.JOURNAL, 11),
+
   /** Calls of services' side effects are steps. Protects entries after an unrecorded call. */
   SERVICE_STEPS(Scope.EDITION, 2),
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RetryPolicy;
@@ -27,6 +28,7 @@ import io.raftoral.workflow.internal.wire.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -203,7 +205,8 @@ class StepDefaultsTest {
     "in a compensation, 6, false",
     "in cleanup, 6, false"
   })
-  void anUpdateFailsAfterThreeAttemptsUnlessItCleansUp(String how, int calls, boolean isDone) {
+  void anUpdateFailsAfterThreeRefusedConnectionsUnlessItCleansUp(String how, int calls, boolean isDone) {
+    service.failure = new UncheckedIOException(new ConnectException());
     RacingCluster cluster = call("wait");
     cluster.deployed.execute(
         new Request.Signal("w", "u", "change", DeployedCluster.json("'" + how + "'"), true));
@@ -211,6 +214,41 @@ class StepDefaultsTest {
 
     assertThat(service.calls).hasSize(calls);
     assertThat(cluster.run().activities().toString().contains("byDefault")).isEqualTo(!isDone);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, false, 3", "1, false, 5", "2, false, 5", "3, false, 5", "1, true, 3"})
+  void anUpdateKeepsRetryingIfAnyReplyWasLost(int lostReply, boolean isStoredRun, int calls) {
+    EffectBody<String> book =
+        effect -> {
+          service.isDown = effect.attempt() < 5;
+          service.failure =
+              new UncheckedIOException(
+                  effect.attempt() == lostReply
+                      ? new SocketTimeoutException()
+                      : new ConnectException());
+          return service.call();
+        };
+    WorkflowType<String, String> type =
+        type((context, _) -> {
+          context.onUpdate(
+              "book",
+              String.class,
+              String.class,
+              _ -> {},
+              _ -> context.sideEffect("book", String.class, book).withTimeout(SECOND).call());
+          return context.receive("end", String.class);
+        });
+    RacingCluster cluster =
+        RacingCluster.running(
+            isStoredRun ? type.withOldRules(OldRules.NONE.inFormat(Format.TENTH)) : type);
+    cluster.deployed.execute(
+        new Request.Signal("w", "u", "book", DeployedCluster.json("''"), true));
+    cluster.nodes.advance(45_000);
+
+    assertThat(service.calls).hasSize(calls);
+    assertThat(cluster.run().divergences()).isEmpty();
+    assertThat(cluster.warningKinds().contains(RunWarning.OUTCOME_UNKNOWN)).isEqualTo(isStoredRun);
   }
 
   @Test

@@ -298,16 +298,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     BodyExecution<T> execution = body;
     Map<String, Long> counterValues = execution == null ? Map.of() : execution.counts();
 
-    FailureHandling handling =
-        result instanceof Result.Failure failure
-            ? rules.applyRetryPolicy(
-                attempt.number,
-                attempt.key(),
-                attempt.deadlineMs,
-                failure,
-                rules.canRebuild(failure),
-                failedCall(failure))
-            : null;
+    FailureHandling handling = result instanceof Result.Failure failure ? handle(failure) : null;
     RemoteBody<T> task = remote;
     return new Outcome.EffectDone(
         options.name(),
@@ -320,6 +311,19 @@ final class AttemptOutcomes<T extends @Nullable Object> {
         counterValues,
         handling,
         task == null ? "" : task.worker());
+  }
+
+  private FailureHandling handle(Result.Failure failure) {
+    boolean rebuildable = rules.canRebuild(failure);
+    FailedCall call = failedCall(failure);
+    if (options.mayGiveUpAfter(attempt.number)
+        && !attempt.mayHaveTakenEffect()
+        && !rules.factsOf(failure).mayTakeEffectLater(options.thenWait())) {
+      return new FailureHandling(
+          FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, rebuildable, call);
+    }
+    return rules.applyRetryPolicy(
+        attempt.number, attempt.key(), attempt.deadlineMs, failure, rebuildable, call);
   }
 
   /**

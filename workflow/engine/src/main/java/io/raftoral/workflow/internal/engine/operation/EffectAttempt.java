@@ -246,6 +246,11 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     return mayHaveRunEarlier;
   }
 
+  /** Whether the call may have taken effect before this execution. Only the owner knows. */
+  boolean mayHaveTakenEffect() {
+    return followsDoubt || inheritsKey() || branch.effects().mayRepeatAttempt();
+  }
+
   @Override
   public String description() {
     return "attempt " + number + " of effect " + options.name();

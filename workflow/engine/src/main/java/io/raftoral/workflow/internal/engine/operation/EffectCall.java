@@ -30,8 +30,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
   private static final RetryPolicy DEFAULT_RETRY =
       RetryPolicy.exponential(30, Duration.ofSeconds(1)).withMaxBackoff(Duration.ofMinutes(10));
 
-  /** Replaces {@link #DEFAULT_RETRY} while the caller of an update is waiting. */
-  private static final RetryPolicy UPDATE_RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
+  /** The attempts of a step for which the caller of an update is waiting, unless it is in doubt. */
+  static final RetryPolicy UPDATE_RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
 
   private final RunContext context;
   private final String name;
@@ -285,8 +285,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     // Older releases rejected a task without a policy, so no stored run depends on its absence.
     boolean hasDefaultRetry =
         policy == null && (hasDefaults || isTaskOrJob) && delivery == Delivery.AT_LEAST_ONCE;
+    boolean delaysUpdate = hasDefaultRetry && !thenWait && context.branch().scope().delaysUpdate();
+    boolean isBrief =
+        delaysUpdate && (readOnly || !context.has(RecordedRule.UPDATES_RESOLVE_DOUBT));
     if (hasDefaultRetry) {
-      boolean isBrief = !thenWait && context.branch().scope().delaysUpdate();
       policy = isBrief ? UPDATE_RETRY : DEFAULT_RETRY;
       waits = !isBrief && totalTimeoutMs == NO_LIMIT;
     }
@@ -321,7 +323,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 fingerprints,
                 keyScope(isLocalStep),
                 hasDefaults,
-                hasDefaultRetry))
+                hasDefaultRetry,
+                delaysUpdate && !isBrief))
         .call();
   }
 

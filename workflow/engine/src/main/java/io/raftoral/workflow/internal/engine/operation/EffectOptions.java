@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param verifiesAllFailures whether any exception of an at-most-once attempt is doubted, unless it
  *     is known to be definite
  * @param hasDefaultRetry whether the code states no retry policy, and {@code retry} is the default
+ * @param givesUpUnlessInDoubt whether an update's caller waits, so that the step fails early if no
+ *     attempt can have taken effect
  */
 record EffectOptions<T extends @Nullable Object>(
     String name,
@@ -44,10 +46,16 @@ record EffectOptions<T extends @Nullable Object>(
     @Nullable ArgumentFingerprints argumentFingerprints,
     KeyScope keyScope,
     boolean verifiesAllFailures,
-    boolean hasDefaultRetry) {
+    boolean hasDefaultRetry,
+    boolean givesUpUnlessInDoubt) {
   /** Whether no warning needs to name the step. */
   boolean leavesNothing() {
     return readOnly || body instanceof LibraryStep.Harmless;
+  }
+
+  /** Whether the owner decides after this attempt if the step fails early. */
+  boolean mayGiveUpAfter(int attempt) {
+    return givesUpUnlessInDoubt && attempt == EffectCall.UPDATE_RETRY.maxAttempts();
   }
 
   Work.Subject subject(boolean isExpected) {

@@ -267,6 +267,9 @@ final class EffectRetries<T extends @Nullable Object> {
           ? current
           : new FailureHandling(FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, false, null);
     }
+    if (options.mayGiveUpAfter(failed.number) && !recorded.allowsRetry()) {
+      return recorded;
+    }
     // Jitter depends on the run, so it differs for the entries that a restart has copied.
     boolean sameBackoff =
         options.retry().jitter() > 0 || recorded.backoffMs() == current.backoffMs();

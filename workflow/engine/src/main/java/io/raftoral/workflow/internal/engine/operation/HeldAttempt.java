@@ -51,8 +51,7 @@ record HeldAttempt<T extends @Nullable Object>(
     if (supplied == null) {
       return null;
     }
-    boolean mayHaveRun =
-        attempt.followsDoubt || attempt.inheritsKey() || branch.effects().mayRepeatAttempt();
+    boolean mayHaveRun = attempt.mayHaveTakenEffect();
     byte[] json = supplied.getValue().toByteArray();
     Outcome outcome = outcomes.toOutcome(attempt.codec.encodeSupplied(json));
     attempt.supply(json);
