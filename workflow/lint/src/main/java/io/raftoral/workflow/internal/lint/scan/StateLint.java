@@ -104,6 +104,7 @@ public final class StateLint {
     checkQueries();
     checkEarlyDrain();
     checkContinueAsNew();
+    checkIgnoredChildren();
     return List.copyOf(found);
   }
 
@@ -292,6 +293,19 @@ public final class StateLint {
         .filter(each -> !Suppressions.allows(trace.index, in, each.rule()))
         .forEach(each ->
             add(each.rule(), each.isCertain(), in, each.line(), each.what(), each.advice()));
+  }
+
+  private void checkIgnoredChildren() {
+    // The caller of another method may never return.
+    IgnoredChildren.in(exactTrace)
+        .forEach(start ->
+            report(
+                Rule.WAIT,
+                exactTrace.entryMethods.contains(start.in().key()),
+                Stream.of(start),
+                _ -> "a child's handle is ignored",
+                "the run's end cancels the child, probably before it has done its work; await its result(),"
+                    + " or pass ParentClosePolicy.ABANDON to let it continue"));
   }
 
   private void checkConditions() {
