@@ -49,8 +49,9 @@ class WelcomeJobTest {
   }
 
   @Test
-  void theRunTimeoutEndsACallThatHangs() {
+  void aCallThatHangsIsRetried() {
     nextCall = SimulatedCall.taking(Duration.ofDays(1));
-    assertThat(statusAfterTwoHours("ann")).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(statusAfterTwoHours("ann")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(recipientsByKey.values()).containsExactly("ann");
   }
 }

@@ -200,9 +200,9 @@ class EffectContractTest {
         .extracting(EffectContext::operationKey)
         .hasSize(3)
         .containsOnly(executions.getFirst().operationKey());
-    // Only a task gets a new key for each attempt.
-    assertThat(executions.stream().map(EffectContext::idempotencyKey).distinct())
-        .hasSize(kind == Kind.TASK ? 3 : 1);
+    assertThat(executions)
+        .extracting(EffectContext::idempotencyKey)
+        .containsOnly(executions.getFirst().operationKey());
   }
 
   @Test

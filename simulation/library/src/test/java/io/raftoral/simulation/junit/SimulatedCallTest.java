@@ -48,7 +48,7 @@ class SimulatedCallTest {
     public int run(boolean onWorker) {
       return Workflow.saga(saga -> {
         saga.compensateWith(this::refund);
-        return onWorker ? Workflow.task(CHARGE, 1999).call() : charge();
+        return onWorker ? Workflow.task(CHARGE, 1999).withFinishOnCancel(false).call() : charge();
       });
     }
 

@@ -4,7 +4,6 @@ import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.Delivery;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tasks and jobs have the keys, limits, retries and cancellation of any other step. */
 class TaskDefaultsTest {
@@ -155,17 +153,10 @@ class TaskDefaultsTest {
     assertThat(run.result()).isEqualTo("paid a");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aTaskWithoutATimeLimitBlocksOnlyANewRun(boolean isStoredRun) {
+  @Test
+  void aStoredRunNeedsNoTimeLimitForItsTask() {
     var type = type((context, order) -> context.task(UNLIMITED, order).call());
 
-    if (isStoredRun) {
-      assertThat(start(storedBy010(type), Owners.LEADER).result()).isEqualTo("paid a");
-    } else {
-      assertThatThrownBy(() -> start(type, Owners.LEADER).result())
-          .hasMessageContaining("task charge has no time limit");
-      assertThat(keys).isEmpty();
-    }
+    assertThat(start(storedBy010(type), Owners.LEADER).result()).isEqualTo("paid a");
   }
 }

@@ -12,6 +12,7 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
@@ -263,6 +264,16 @@ class StepDefaultsTest {
     cluster.deployed.deploy(
         type((context, _) -> step(context).withHeartbeatTimeout(SECOND).call()));
     assertThat(cluster.run().result()).isEqualTo("\"ok\"");
+  }
+
+  @Test
+  void aTaskWithoutATimeLimitBlocksItsRun() {
+    TaskType<String, String> render = TaskType.of("render", String.class, String.class);
+    RacingCluster cluster =
+        RacingCluster.running(type((context, _) -> context.task(render, "").call()));
+    cluster.nodes.advance(2_000);
+
+    assertThat(cluster.deployed.problems("w").getFirst()).contains("task render", "withTimeout");
   }
 
   @Test
