@@ -43,16 +43,25 @@ final class IgnoredChildren {
 
   private static boolean dropsChild(StateEvent event) {
     CatchFlow flow = new CatchFlow(event.in().method().code().orElseThrow());
-    return IntStream.range(0, flow.code.size())
-        .anyMatch(at ->
-            flow.code.get(at) instanceof InvokeInstruction call
-                && call.name().equalsString("startChild")
-                && call.type().stringValue().endsWith("/ChildWorkflow;")
-                && !call.type().stringValue().contains("/ParentClosePolicy;")
-                && flow.line(at) == event.line()
-                && isDropped(flow, at + 1)
-                && flow.reachable(at, false, _ -> false).stream()
-                    .anyMatch(each -> flow.code.get(each) instanceof ReturnInstruction));
+    // An event has only a line, so every start on that line has to match.
+    List<Integer> starts =
+        IntStream.range(0, flow.code.size())
+            .filter(at ->
+                flow.code.get(at) instanceof InvokeInstruction call
+                    && call.name().equalsString("startChild")
+                    && call.type().stringValue().endsWith("/ChildWorkflow;")
+                    && flow.line(at) == event.line())
+            .boxed()
+            .toList();
+    return !starts.isEmpty() && starts.stream().allMatch(at -> isIgnored(flow, at));
+  }
+
+  private static boolean isIgnored(CatchFlow flow, int start) {
+    InvokeInstruction call = (InvokeInstruction) flow.code.get(start);
+    return !call.type().stringValue().contains("/ParentClosePolicy;")
+        && isDropped(flow, start + 1)
+        && flow.reachable(start, false, _ -> false).stream()
+            .anyMatch(each -> flow.code.get(each) instanceof ReturnInstruction);
   }
 
   /** Whether the next instruction pops the handle, or stores it where nothing reads it. */
