@@ -27,7 +27,9 @@ final class Messages {
   }
 
   private static final TaskType<String, String> GREET =
-      TaskType.of("greet", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("greet", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   static final WorkflowType<String, String> NOTES =
       WorkflowType.of("notes", 1, String.class, String.class, Messages::notes);

@@ -20,9 +20,13 @@ final class Tasks {
 
   private static final RetryPolicy RETRY = RetryPolicy.exponential(5, Duration.ofMillis(10));
   private static final TaskType<String, Label> DESIGN =
-      TaskType.of("design", String.class, Label.class).withTimeout(Duration.ofDays(1)).withRetry(RETRY);
+      TaskType.of("design", String.class, Label.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RETRY);
   private static final TaskType<Label, String> PRINT =
-      TaskType.of("print", Label.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RETRY);
+      TaskType.of("print", Label.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RETRY);
 
   static final WorkflowType<String, String> LABEL =
       WorkflowType.of("label", 1, String.class, String.class, Tasks::label);

@@ -55,7 +55,9 @@ public final class CpuLoadWorker {
 
   /** Only the first worker handles this task, so all its times come from one clock. */
   private static final TaskType<Integer, StepStart> TIMED_TASK =
-      TaskType.of("timed", Integer.class, StepStart.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("timed", Integer.class, StepStart.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   /** Like {@link CpuLoadNode#TIMED}, with tasks instead of local side effects. */
   public static final WorkflowType<Integer, StepStarts> TIMED =

@@ -109,7 +109,9 @@ final class RaftoralTrial {
    */
   private static Workload withWorker(TrialPlan plan) {
     TaskType<Integer, SampleOrder> step =
-        TaskType.of("step", Integer.class, SampleOrder.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+        TaskType.of("step", Integer.class, SampleOrder.class)
+            .withTimeout(Duration.ofDays(1))
+            .withRetry(RetryPolicy.NONE);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
             "steps-task",

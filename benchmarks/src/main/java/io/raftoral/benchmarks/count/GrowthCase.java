@@ -57,7 +57,9 @@ enum GrowthCase {
       WorkflowType.of("child", 1, Integer.class, Integer.class, GrowthCase::sleep);
 
   private static final TaskType<Integer, Integer> TASK =
-      TaskType.of(NAME, Integer.class, Integer.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of(NAME, Integer.class, Integer.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   /** Runs the operation, and adds the signal names of its completions to {@code completions}. */
   void run(WorkflowContext context, List<Integer> items, Set<String> completions) {

@@ -156,10 +156,12 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     var json = Json.object().put("schedule", id).put("accepted", true);
     ScheduleStarts starts = report.starts();
     if (starts != null) {
-      json.set("starts", Json.object()
-          .put("started", starts.started())
-          .put("buffered", starts.buffered())
-          .put("existing", starts.existing()));
+      json.set(
+          "starts",
+          Json.object()
+              .put("started", starts.started())
+              .put("buffered", starts.buffered())
+              .put("existing", starts.existing()));
       outcome += "\n" + starts.summary() + ".";
     }
     String warning = report.warning();

@@ -170,7 +170,8 @@ final class DescribeQueueCommand implements Callable<Integer> {
   /** Points to the next page of a list, if this one is full. */
   private static void addMore(DetailTable details, long total, List<String> cursors) {
     if (total > cursors.size() && cursors.size() == QueueDescription.MAX_PLACES) {
-      String next = cursors.getLast().isEmpty() ? "" : "; for the next, add --after=" + cursors.getLast();
+      String next =
+          cursors.getLast().isEmpty() ? "" : "; for the next, add --after=" + cursors.getLast();
       details.add("", "… " + cursors.size() + " of " + total + " are shown" + next);
     }
   }

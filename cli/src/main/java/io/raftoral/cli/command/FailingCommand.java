@@ -100,7 +100,9 @@ final class FailingCommand implements Callable<Integer> {
     if (group.messages().size() > 1) {
       long counted = group.messages().stream().mapToLong(FailingStepGroup.Message::count).sum();
       String label = "  message " + (counted < group.count() ? "at least " : "");
-      group.messages().forEach(each -> screen.line(label + each.count() + " × " + oneLine(each.text())));
+      group
+          .messages()
+          .forEach(each -> screen.line(label + each.count() + " × " + oneLine(each.text())));
     }
     if (id == null) {
       String type = " --type " + ShellWords.printable(group.workflowType());
@@ -111,7 +113,10 @@ final class FailingCommand implements Callable<Integer> {
               + ShellWords.printable("#failing=" + cause),
           Tone.FAINT);
       String retry =
-          "  retry   raftoral workflow retry-steps" + type + " --failing " + ShellWords.printable(cause);
+          "  retry   raftoral workflow retry-steps"
+              + type
+              + " --failing "
+              + ShellWords.printable(cause);
       if (group.messages().size() > 1) {
         for (FailingStepGroup.Message each : group.messages()) {
           String message = " --message=" + ShellWords.printable(each.text());
@@ -133,8 +138,7 @@ final class FailingCommand implements Callable<Integer> {
     ArrayNode array = json.putArray("groups");
     for (FailingStepGroup group : groups) {
       ObjectNode row = array.addObject();
-      row
-          .put("type", group.workflowType())
+      row.put("type", group.workflowType())
           .put("step", group.step())
           .put("failureType", group.failureType())
           .put("count", group.count())
@@ -149,8 +153,15 @@ final class FailingCommand implements Callable<Integer> {
       ArrayNode messages = row.putArray("messages");
       for (FailingStepGroup.Message message : group.messages()) {
         ArrayNode where =
-            messages.addObject().put("text", message.text()).put("count", message.count()).putArray("where");
-        message.filter().variables().forEach(each -> where.add(each.variable() + "=" + each.json()));
+            messages
+                .addObject()
+                .put("text", message.text())
+                .put("count", message.count())
+                .putArray("where");
+        message
+            .filter()
+            .variables()
+            .forEach(each -> where.add(each.variable() + "=" + each.json()));
       }
     }
     return json;

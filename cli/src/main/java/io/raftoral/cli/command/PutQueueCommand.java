@@ -55,8 +55,7 @@ final class PutQueueCommand implements Callable<Integer> {
       names = "--rate",
       paramLabel = "N/TIME",
       converter = RateArgument.class,
-      description =
-          "Rate limit in starts per period, for example 200/1s or 1000/1h, or unlimited.")
+      description = "Rate limit in starts per period, for example 200/1s or 1000/1h, or unlimited.")
   private @Nullable Rate rate;
 
   @Option(

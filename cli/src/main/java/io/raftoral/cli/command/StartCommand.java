@@ -164,7 +164,8 @@ final class StartCommand implements Callable<Integer> {
             .orElse(true)) {
           report.put("started", false);
           text =
-              id + " already has a run, so none was started"
+              id
+                  + " already has a run, so none was started"
                   + (signal == null ? "" : "; the signal was sent to that run");
         }
       } else {

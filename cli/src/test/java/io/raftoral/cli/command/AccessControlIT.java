@@ -412,7 +412,9 @@ class AccessControlIT {
   }
 
   private static TaskType<String, String> task(String name) {
-    return TaskType.of(name, String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+    return TaskType.of(name, String.class, String.class)
+        .withTimeout(Duration.ofDays(1))
+        .withRetry(RetryPolicy.NONE);
   }
 
   private static List<String> addresses() {

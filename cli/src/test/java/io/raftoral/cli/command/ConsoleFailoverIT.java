@@ -110,7 +110,8 @@ class ConsoleFailoverIT {
   @ValueSource(booleans = {false, true})
   void aBatchAndAPauseOutliveTheLeader(boolean everyNodeOwns, @TempDir Path directory)
       throws Exception {
-    RaftoralClient client = startCluster(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER, directory);
+    RaftoralClient client =
+        startCluster(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER, directory);
     Path log = startConsole(directory);
     send("mia", "/types/shipment/pause", "{}");
     List<String> held = start(client, shipment, "held-", 6);
@@ -138,7 +139,9 @@ class ConsoleFailoverIT {
         eventually()
             .until(
                 () -> send("jonas", batch + "/continue", "{}"),
-                view -> view.get("state").asString().equals("FINISHED") && view.get("left").asInt() == 0);
+                view ->
+                    view.get("state").asString().equals("FINISHED")
+                        && view.get("left").asInt() == 0);
     assertThat(List.of("total", "done", "refused", "unknown"))
         .map(count -> finished.get(count).asInt())
         .containsExactly(40, 40, 0, 0);
@@ -153,11 +156,13 @@ class ConsoleFailoverIT {
         .containsOnly(RunStatus.RUNNING);
 
     eventually()
-        .until(() -> send("mia", "/paused-types", null).at("/pausedTypes/0/heldSteps").asInt() >= 9);
+        .until(
+            () -> send("mia", "/paused-types", null).at("/pausedTypes/0/heldSteps").asInt() >= 9);
     assertThat(shipped).isEmpty();
     send("jonas", "/types/shipment/resume", "{}");
     List<String> shipments = Stream.concat(held.stream(), heldLater.stream()).toList();
-    assertThat(shipments).allSatisfy(id -> assertThat(client.handle(id).result(TIMEOUT)).contains("shipped"));
+    assertThat(shipments)
+        .allSatisfy(id -> assertThat(client.handle(id).result(TIMEOUT)).contains("shipped"));
     assertThat(shipped).containsExactlyInAnyOrderElementsOf(shipments);
     assertThat(Files.readString(log))
         .contains(
@@ -203,7 +208,8 @@ class ConsoleFailoverIT {
                 Main.class.getName(),
                 "console",
                 "--listen=" + console,
-                "--peers=" + String.join(",", nodes.values().stream().map(RaftoralNode::address).toList()),
+                "--peers="
+                    + String.join(",", nodes.values().stream().map(RaftoralNode::address).toList()),
                 "--data=" + directory.resolve("batches"),
                 "--access-file=" + access)
             .redirectErrorStream(true)

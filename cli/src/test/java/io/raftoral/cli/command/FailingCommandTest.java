@@ -36,7 +36,9 @@ class FailingCommandTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final RetryPolicy DAILY = RetryPolicy.exponential(30, DAY).withMaxBackoff(DAY);
   private static final TaskType<String, String> RENDER =
-      TaskType.of("render", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(DAILY);
+      TaskType.of("render", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(DAILY);
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of("order", 1, String.class, String.class, FailingCommandTest::order);
 

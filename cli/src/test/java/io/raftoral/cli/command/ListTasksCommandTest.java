@@ -22,7 +22,9 @@ import tools.jackson.databind.json.JsonMapper;
 @Timeout(120)
 class ListTasksCommandTest {
   private static final TaskType<String, String> RENDER =
-      TaskType.of("render", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("render", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
   private static final WorkflowType<String, String> INVOICE =
       WorkflowType.of(
           "invoice",

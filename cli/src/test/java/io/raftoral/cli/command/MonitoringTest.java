@@ -76,7 +76,9 @@ class MonitoringTest {
           String.class,
           (run, input) ->
               run.task(
-                      TaskType.of("render", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE),
+                      TaskType.of("render", String.class, String.class)
+                          .withTimeout(Duration.ofDays(1))
+                          .withRetry(RetryPolicy.NONE),
                       input)
                   .call());
 

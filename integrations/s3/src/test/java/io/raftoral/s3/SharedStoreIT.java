@@ -46,7 +46,9 @@ class SharedStoreIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
   private static final String LARGE = "x".repeat(4_300_000);
   private static final TaskType<String, String> RENDER =
-      TaskType.<String, String>of("render", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.<String, String>of("render", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   @TempDir private Path directory;
   @AutoClose private SeaweedFs server;

@@ -40,7 +40,9 @@ final class LongTaskProgram {
 
     /** The task, whose input is an object with the workflow ID. */
     TaskType<Input, String> type() {
-      return TaskType.of(name(), Input.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      return TaskType.of(name(), Input.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
     }
   }
 

@@ -37,11 +37,15 @@ final class TaskProgram {
 
   /** The task that the first workers handle. */
   static final TaskType<Input, String> WORK =
-      TaskType.of("work", Input.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RETRY);
+      TaskType.of("work", Input.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RETRY);
 
   /** A task that has no worker until the cluster is healed. */
   static final TaskType<Input, String> LATE =
-      TaskType.of("late", Input.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RETRY);
+      TaskType.of("late", Input.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RETRY);
 
   /**
    * The input of a task.

@@ -177,8 +177,15 @@ class QueueCommandsTest {
     for (String zero : List.of("--running=0", "--running-per-key=00", "--rate=0/1s")) {
       assertFails(ExitCode.USAGE, "pause the queue", "queue", "put", "zero", zero);
     }
-    assertFails(ExitCode.USAGE, "or unlimited", "workflow", "resume-type", "counter", "--rate=0/1s");
-    run("queue", "put", "zero", "--running=unlimited", "--running-per-key=unlimited", "--rate=unlimited");
+    assertFails(
+        ExitCode.USAGE, "or unlimited", "workflow", "resume-type", "counter", "--rate=0/1s");
+    run(
+        "queue",
+        "put",
+        "zero",
+        "--running=unlimited",
+        "--running-per-key=unlimited",
+        "--rate=unlimited");
     assertThat(node.client().queues().describe("zero").limits()).isEqualTo(QueueLimits.NONE);
   }
 
@@ -186,13 +193,15 @@ class QueueCommandsTest {
   void aPreviewedPurgeKeepsLaterRunsAndDescribeShowsEveryPage() {
     run("queue", "put", "long");
     run("queue", "pause", "long");
-    RaftoralClient queued = node.client().with(StartOptions.DEFAULT.withQueue(QueueEntry.in("long")));
+    RaftoralClient queued =
+        node.client().with(StartOptions.DEFAULT.withQueue(QueueEntry.in("long")));
     var input = new Purchase.Request("pen", 1, 1);
     for (int i = 0; i < 101; i++) {
       var _ = queued.start(Purchase.type(), "long-" + i, input);
     }
     String cursor = json("queue", "describe", "long").at("/waits/99/cursor").stringValue();
-    assertThat(run("queue", "describe", "long")).contains("100 of 101 are shown", "--after=" + cursor);
+    assertThat(run("queue", "describe", "long"))
+        .contains("100 of 101 are shown", "--after=" + cursor);
     assertThat(run("queue", "describe", "long", "--after=" + cursor))
         .contains("long-100, since")
         .doesNotContain("long-99", "are shown");

@@ -183,7 +183,8 @@ class ScheduleCommandsTest {
     assertThat(paused.path("upcoming").isEmpty()).isTrue();
     assertThat(paused.path("input").path("steps").intValue()).isEqualTo(2);
 
-    assertThat(run("schedule", "trigger", "poll")).isEqualTo("poll is triggered\nA run was started.\n");
+    assertThat(run("schedule", "trigger", "poll"))
+        .isEqualTo("poll is triggered\nA run was started.\n");
     String started = json("schedule", "describe", "poll").path("lastWorkflow").stringValue();
     assertThat(started).startsWith("poll@");
     assertThat(json("workflow", "describe", started).path("headers").path("tenant").stringValue())

@@ -14,4 +14,10 @@ import java.time.Instant;
  *     before 0.11.0 has responded
  */
 public record QueueWait(
-    String workflowId, long run, String effect, String key, int priority, Instant since, String cursor) {}
+    String workflowId,
+    long run,
+    String effect,
+    String key,
+    int priority,
+    Instant since,
+    String cursor) {}

@@ -86,8 +86,8 @@ public interface Queues {
   /**
    * Describes a queue with the next page of its permit holders or of its waiting entries.
    *
-   * @param after the {@linkplain QueueWait#cursor cursor} of an entry, whose list continues after it
-   *     even if it has left the queue; empty for the first pages
+   * @param after the {@linkplain QueueWait#cursor cursor} of an entry, whose list continues after
+   *     it even if it has left the queue; empty for the first pages
    */
   QueueDescription describe(String name, String after);
 

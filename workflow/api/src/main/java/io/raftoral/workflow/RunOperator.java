@@ -67,8 +67,8 @@ public interface RunOperator {
   /**
    * Gives a side effect or task its result without running it, for example because someone has done
    * its work by hand. The step must be in a backoff, {@linkplain Effect#thenWait wait for an
-   * operator} or be held by a pause. Once this method returns, the call's body never runs again, so a {@code
-   * transactions.once} in it writes no rows. A saga compensates the step like any other.
+   * operator} or be held by a pause. Once this method returns, the call's body never runs again, so
+   * a {@code transactions.once} in it writes no rows. A saga compensates the step like any other.
    *
    * @param step the name of the side effect
    * @param result a value with all properties of the step's result type; null exactly if the step

@@ -72,7 +72,9 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
     return new TaskType<>(name, inputType, resultType, retry, limit, adoptable);
   }
 
-  /** Returns a copy whose calls have this policy, unless they {@link Effect#withRetry state one}. */
+  /**
+   * Returns a copy whose calls have this policy, unless they {@link Effect#withRetry state one}.
+   */
   public TaskType<I, O> withRetry(RetryPolicy policy) {
     return new TaskType<>(name, inputType, resultType, policy, timeout, adoptable);
   }

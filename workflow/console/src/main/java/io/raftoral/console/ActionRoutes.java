@@ -68,7 +68,9 @@ final class ActionRoutes {
         Route.post("/runs/{id}/retry-step", this::retryStep).with("run"),
         Route.post("/runs/{id}/fail-step", this::failStep).with("run"),
         Route.post("/runs/{id}/complete-step", this::completeStep).with("run"),
-        Route.get("/runs/{id}/waiting-calls", call -> Json.ok(WaitingCall.of(client, call.path("id"))))
+        Route.get(
+                "/runs/{id}/waiting-calls",
+                call -> Json.ok(WaitingCall.of(client, call.path("id"))))
             .requiring(Permission.OPERATE),
         Route.post("/runs/{id}/restart", this::restart).with("run"),
         Route.post("/runs/{id}", this::delete).withMethod("DELETE").with("run"),

@@ -127,7 +127,9 @@ final class BatchRoutes {
     String user = call.caller().user();
     // In whole milliseconds, so that it survives a client's date type.
     Instant asOf =
-        start.asOf() == null ? Instant.now().truncatedTo(ChronoUnit.MILLIS).plusMillis(1) : start.asOf();
+        start.asOf() == null
+            ? Instant.now().truncatedTo(ChronoUnit.MILLIS).plusMillis(1)
+            : start.asOf();
     if (call.dryRun()) {
       Targets targets = targets(start, asOf);
       int total = targets.workflows().size();

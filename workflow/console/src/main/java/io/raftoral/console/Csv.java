@@ -106,7 +106,9 @@ final class Csv {
       return "";
     }
     JsonNode value = Json.MAPPER.readTree(json);
-    return value.isString() ? text(value.asString()) : LONG_NUMBER.matcher(json).lookingAt() ? text(json) : json;
+    return value.isString()
+        ? text(value.asString())
+        : LONG_NUMBER.matcher(json).lookingAt() ? text(json) : json;
   }
 
   /** Formats a string, with a leading apostrophe if a spreadsheet would otherwise interpret it. */
@@ -120,7 +122,9 @@ final class Csv {
         || text.matches("(?i)\\s*(true|false)\\s*")
         || text.chars().anyMatch(Character::isDigit)
             && !PLAIN_INTEGER.matcher(text).matches()
-            && WORD.matcher(text).results().allMatch(word -> NUMERIC_WORD.matcher(word.group()).matches());
+            && WORD.matcher(text)
+                .results()
+                .allMatch(word -> NUMERIC_WORD.matcher(word.group()).matches());
   }
 
   private static String line(Stream<String> fields) {

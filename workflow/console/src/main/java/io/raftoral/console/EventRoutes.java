@@ -188,7 +188,9 @@ final class EventRoutes {
       send("unavailable", Json.bytes(Problem.of(cause)));
     }
 
-    /** Reads on another thread, so that the stream stays alive while the cluster is unresponsive. */
+    /**
+     * Reads on another thread, so that the stream stays alive while the cluster is unresponsive.
+     */
     private <T> T await(Supplier<T> read) throws IOException {
       FutureTask<T> task = new FutureTask<>(read::get);
       Thread.startVirtualThread(task);

@@ -40,10 +40,7 @@ final class QueueRoutes {
                         client.queues().list().stream()
                             .map(queue -> QueueView.of(queue, false))
                             .toList()))),
-        Route.get(
-            "/queues/{queue}",
-            call -> Json.ok(QueueView.of(describe(call), true)),
-            "after"),
+        Route.get("/queues/{queue}", call -> Json.ok(QueueView.of(describe(call), true)), "after"),
         Route.post("/queues/{queue}", this::put).withMethod("PUT").with("revision"),
         change("", "delete", Queues::delete).withMethod("DELETE"),
         change("/pause", "pause", Queues::pause),
@@ -63,7 +60,8 @@ final class QueueRoutes {
   private HttpAnswer purge(Call call) {
     String name = call.path("queue");
     // An empty token, as from an unset variable, must not mean "purge everything".
-    String token = call.has("preview") ? Objects.requireNonNullElse(call.text("preview"), "") : null;
+    String token =
+        call.has("preview") ? Objects.requireNonNullElse(call.text("preview"), "") : null;
     QueuePurge purge = new QueuePurge(client.actingFor(call.caller().user()), name);
     if (token != null && (call.dryRun() || call.text("revision") != null)) {
       throw ProblemException.badRequest(
@@ -72,7 +70,8 @@ final class QueueRoutes {
     if (call.dryRun()) {
       QueuePurge.Preview preview = purge.preview();
       return Json.ok(
-          new PurgePreview(false, purgeCommand(name, preview.token()), preview.total(), preview.token()));
+          new PurgePreview(
+              false, purgeCommand(name, preview.token()), preview.total(), preview.token()));
     }
     if (token != null) {
       purge.confirm(token, call.idempotencyKey());
@@ -165,9 +164,12 @@ final class QueueRoutes {
     if (given != null
         && given == 0
         && client.queues().list().stream()
-            .noneMatch(queue -> queue.name().equals(name) && limit.applyAsInt(queue.limits()) == 0)) {
+            .noneMatch(
+                queue -> queue.name().equals(name) && limit.applyAsInt(queue.limits()) == 0)) {
       throw ProblemException.badRequest(
-          field + " must be at least 1. To stop dispatching, pause the queue. For no limit, omit " + field);
+          field
+              + " must be at least 1. To stop dispatching, pause the queue. For no limit, omit "
+              + field);
     }
   }
 
@@ -204,16 +206,28 @@ final class QueueRoutes {
         long longSleepMs) {}
 
     /** A permit holder. */
-    record PlaceView(String workflow, long run, String effect, String key, Instant since, String cursor) {
+    record PlaceView(
+        String workflow, long run, String effect, String key, Instant since, String cursor) {
       static PlaceView of(QueuePlace place) {
         return new PlaceView(
-            place.workflowId(), place.run(), place.effect(), place.key(), place.since(), place.cursor());
+            place.workflowId(),
+            place.run(),
+            place.effect(),
+            place.key(),
+            place.since(),
+            place.cursor());
       }
     }
 
     /** A run or side effect that waits for a permit. */
     record WaitView(
-        String workflow, long run, String effect, String key, int priority, Instant since, String cursor) {
+        String workflow,
+        long run,
+        String effect,
+        String key,
+        int priority,
+        Instant since,
+        String cursor) {
       static WaitView of(QueueWait wait) {
         return new WaitView(
             wait.workflowId(),

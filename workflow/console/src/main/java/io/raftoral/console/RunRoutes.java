@@ -292,7 +292,9 @@ final class RunRoutes {
     static String errorOf(RunDescription run) {
       String type = run.failureType();
       String message = run.failureMessage();
-      return type == null ? "" : message == null || message.isEmpty() ? type : type + ": " + message;
+      return type == null
+          ? ""
+          : message == null || message.isEmpty() ? type : type + ": " + message;
     }
 
     private static RunView of(

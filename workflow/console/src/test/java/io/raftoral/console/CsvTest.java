@@ -66,7 +66,8 @@ class CsvTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"order-4711", "4711", "0", "", "Größe \"XL\", rot", "a = 1", "March", "a\nb"})
+  @ValueSource(
+      strings = {"order-4711", "4711", "0", "", "Größe \"XL\", rot", "a = 1", "March", "a\nb"})
   void otherValuesStayAsTheyAre(String value) {
     assertThat(Csv.text(value)).isEqualTo(value);
   }

@@ -258,7 +258,11 @@ class FilterValuesTest {
     String id = "long-" + format.length();
     fail(id, new Note(text, error), StartOptions.DEFAULT.withHeader("tenant", tenant));
 
-    assertThat(console.get("/runs?idPrefix=" + id, "Accept", format).body().replace("\\uD83D\\uDE00", "😀"))
+    assertThat(
+            console
+                .get("/runs?idPrefix=" + id, "Accept", format)
+                .body()
+                .replace("\\uD83D\\uDE00", "😀"))
         .contains(
             '"' + text + '"',
             "\"copy of " + text + '"',
@@ -293,6 +297,7 @@ class FilterValuesTest {
       String message = "HTTP " + (i % 3 == 0 ? 400 : 503) + " for order-" + (400 + i);
       var _ = console.client().start(CHARGE, "charge-" + i, message);
     }
-    awaitThat(() -> console.client().failingSteps().stream().anyMatch(group -> group.count() == to));
+    awaitThat(
+        () -> console.client().failingSteps().stream().anyMatch(group -> group.count() == to));
   }
 }

@@ -102,7 +102,9 @@ class HttpWorkerTest {
           String.class,
           (context, task) -> {
             TaskType<String, String> type =
-                TaskType.of(task, String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+                TaskType.of(task, String.class, String.class)
+                    .withTimeout(Duration.ofDays(1))
+                    .withRetry(RetryPolicy.NONE);
             try {
               return context
                   .task(type, "")

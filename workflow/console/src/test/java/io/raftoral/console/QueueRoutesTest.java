@@ -33,7 +33,11 @@ import tools.jackson.databind.JsonNode;
 class QueueRoutesTest {
   private static final WorkflowType<String, String> JOB =
       WorkflowType.of(
-          "job", 1, String.class, String.class, (context, _) -> context.receive("go", String.class));
+          "job",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> context.receive("go", String.class));
 
   /** Calls a side effect that is limited by the queue which the input names. */
   private static final WorkflowType<String, String> CALLER =
@@ -75,7 +79,11 @@ class QueueRoutesTest {
                   String id = name + prefix + i;
                   // Priorities make the order of dispatch differ from that of arrival.
                   QueueEntry entry = QueueEntry.in(name).withPriority(1 + i % 9);
-                  var _ = console.client().with(StartOptions.DEFAULT.withQueue(entry)).start(JOB, id, "");
+                  var _ =
+                      console
+                          .client()
+                          .with(StartOptions.DEFAULT.withQueue(entry))
+                          .start(JOB, id, "");
                   return id;
                 }))
         .toList();

@@ -48,8 +48,7 @@ class ReportedOutcomesTest {
       return switch (account) {
         case "free" -> "paid";
         case "twice" -> charge("a").id() + charge("b").id();
-        case "split" ->
-            String.join("", Workflow.all(List.of("a", "b"), part -> charge(part).id()));
+        case "split" -> String.join("", Workflow.all(List.of("a", "b"), part -> charge(part).id()));
         default -> charge(account).id();
       };
     }
@@ -104,7 +103,11 @@ class ReportedOutcomesTest {
 
   private boolean start(String id, String account, String again) {
     String body = "{\"type\": \"order\", \"id\": \"%s\", \"input\": \"%s\", \"again\": \"%s\"}";
-    return console.post("/runs", body.formatted(id, account, again)).json().get("started").asBoolean();
+    return console
+        .post("/runs", body.formatted(id, account, again))
+        .json()
+        .get("started")
+        .asBoolean();
   }
 
   private String result(String id) {
@@ -133,7 +136,8 @@ class ReportedOutcomesTest {
   void aTriggerAndABackfillCountTheRunsThatStartWaitOrExist() {
     for (String overlap : List.of("SKIP", "ALLOW")) {
       String path = "/schedules/" + overlap;
-      String body = "{\"type\": \"order\", \"input\": \"x\", \"cron\": \"0 0 29 2 *\", \"overlap\": \"%s\"}";
+      String body =
+          "{\"type\": \"order\", \"input\": \"x\", \"cron\": \"0 0 29 2 *\", \"overlap\": \"%s\"}";
       assertThat(console.send("PUT", path, body.formatted(overlap)).status()).isEqualTo(200);
       boolean waits = overlap.equals("SKIP");
 
@@ -166,13 +170,13 @@ class ReportedOutcomesTest {
     console.client().retryStep("recovered", "charge", "by itself");
     assertThat(result("recovered")).isEqualTo("recovered");
 
-    String batch =
-        retry("\"ids\": [\"broken\", \"fixed\", \"recovered\"], \"ratePerSecond\": 100");
+    String batch = retry("\"ids\": [\"broken\", \"fixed\", \"recovered\"], \"ratePerSecond\": 100");
 
     assertThat(counts(batch)).containsExactly(2, 0, 1, 0);
     assertThat(result("fixed")).isEqualTo("fixed");
     awaitJson(batch + "?stillFailing=true", view -> view.path("stillFailing").asInt(0) == 1);
-    assertThat(console.get(batch + "/outcomes?outcome=SKIPPED").json().findValuesAsString("workflow"))
+    assertThat(
+            console.get(batch + "/outcomes?outcome=SKIPPED").json().findValuesAsString("workflow"))
         .containsExactly("recovered");
   }
 
@@ -244,7 +248,8 @@ class ReportedOutcomesTest {
     assertThat(retried.get("call")).isEqualTo(first.get("call"));
     assertThat(retried.get("key")).isEqualTo(first.get("key"));
 
-    assertThat(complete("a", retried, "{\"id\": \"r\", \"cents\": 1}", false).status()).isEqualTo(200);
+    assertThat(complete("a", retried, "{\"id\": \"r\", \"cents\": 1}", false).status())
+        .isEqualTo(200);
 
     assertThat(awaitCallAfter(retried).get("call")).isNotEqualTo(first.get("call"));
     assertThat(console.get("/runs/a/timeline?find=charge").json().get("bars").valueStream())
@@ -262,7 +267,9 @@ class ReportedOutcomesTest {
   private JsonNode awaitCallAfter(JsonNode earlier) {
     return awaitJson(
             "/runs/a/waiting-calls",
-            all -> all.at("/calls/0/at").isString() && !all.at("/calls/0/at").equals(earlier.get("at")))
+            all ->
+                all.at("/calls/0/at").isString()
+                    && !all.at("/calls/0/at").equals(earlier.get("at")))
         .at("/calls/0");
   }
 

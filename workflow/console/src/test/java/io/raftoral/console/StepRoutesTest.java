@@ -30,7 +30,9 @@ import tools.jackson.databind.JsonNode;
 @Timeout(120)
 class StepRoutesTest {
   private static final TaskType<String, String> DEBIT =
-      TaskType.of("debit", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("debit", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   public interface Bank {
     String book(EffectContext call);

@@ -99,7 +99,9 @@ class TaskAdoptionIT {
           });
 
   private static TaskType<Step, String> task(String name) {
-    return TaskType.of(name, Step.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+    return TaskType.of(name, Step.class, String.class)
+        .withTimeout(Duration.ofDays(1))
+        .withRetry(RetryPolicy.NONE);
   }
 
   /**

@@ -66,7 +66,9 @@ class TaskHandlerTest {
   @TempDir private Path directory;
 
   private static <O> TaskType<String, O> task(String name, Class<O> result) {
-    return TaskType.of(name, String.class, result).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+    return TaskType.of(name, String.class, result)
+        .withTimeout(Duration.ofDays(1))
+        .withRetry(RetryPolicy.NONE);
   }
 
   /** The input type is known only through the subclass. */

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 /** What workflow code, queries and clients see of a value after it was stored. */
 class DecodedValuesTest {
   static final TaskType<Err, Err> ECHO =
-      TaskType.of("echo", Err.class, Err.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("echo", Err.class, Err.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   record Err(Exception e) {}
 

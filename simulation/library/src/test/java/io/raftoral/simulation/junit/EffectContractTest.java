@@ -69,7 +69,9 @@ class EffectContractTest {
   private static final RetryPolicy THREE_ATTEMPTS =
       RetryPolicy.exponential(3, Duration.ofMillis(10));
   private static final TaskType<String, String> CHARGE =
-      TaskType.of("charge", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("charge", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   private final Kind kind;
   private final SimulatedCluster.Builder builder = VirtualCluster.of(3);

@@ -113,7 +113,9 @@ class LostStateTest {
     WorkflowType<Account, String> child =
         WorkflowType.of("child", 1, Account.class, String.class, (context, input) -> "");
     TaskType<Account, String> task =
-        TaskType.of("task", Account.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+        TaskType.of("task", Account.class, String.class)
+            .withTimeout(Duration.ofDays(1))
+            .withRetry(RetryPolicy.NONE);
     WorkflowType<Account, String> type =
         WorkflowType.of(
             "send",

@@ -40,7 +40,9 @@ class PayloadRolloutTest {
   }
 
   private static <T> TaskType<String, T> booking(Class<T> result) {
-    return TaskType.of("book", String.class, result).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+    return TaskType.of("book", String.class, result)
+        .withTimeout(Duration.ofDays(1))
+        .withRetry(RetryPolicy.NONE);
   }
 
   private static <T> WorkflowType<String, String> withTask(Class<T> result) {

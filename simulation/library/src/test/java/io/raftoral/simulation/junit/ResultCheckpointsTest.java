@@ -18,7 +18,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A sealed result type with exceptions works wherever a workflow stores a value. */
 class ResultCheckpointsTest {
   private static final TaskType<Integer, Failure> REVIEW =
-      TaskType.of("review", Integer.class, Failure.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("review", Integer.class, Failure.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   sealed interface Result<T, E> {}
 

@@ -26,7 +26,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SimulatedCallTest {
   private static final TaskType<Integer, Integer> CHARGE =
-      TaskType.of("chargeOnWorker", Integer.class, Integer.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("chargeOnWorker", Integer.class, Integer.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   public static final class FakeBank {
     final Map<String, Integer> charges = new HashMap<>();

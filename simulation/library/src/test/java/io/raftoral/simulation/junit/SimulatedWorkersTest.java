@@ -166,7 +166,9 @@ class SimulatedWorkersTest {
   @Test
   void taskInsertedBeforeARecordedOneBlocksInsteadOfRepeatingIt() {
     TaskType<String, String> unhandled =
-        TaskType.of("print", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+        TaskType.of("print", String.class, String.class)
+            .withTimeout(Duration.ofDays(1))
+            .withRetry(RetryPolicy.NONE);
     var before =
         open((context, _) ->
             context.task(RENDER, "invoice").call() + context.task(unhandled, "").call());

@@ -42,7 +42,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class TaskAdoptionTest {
   private static final TaskType<String, String> RENDER =
-      TaskType.of("render", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("render", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   private enum OldFormat {
     PDF
@@ -116,7 +118,9 @@ class TaskAdoptionTest {
     cluster
         .client()
         .worker()
-        .handle(TaskType.of("render", OldFormat.class, String.class).withTimeout(Duration.ofDays(1)), (_, _) -> "old")
+        .handle(
+            TaskType.of("render", OldFormat.class, String.class).withTimeout(Duration.ofDays(1)),
+            (_, _) -> "old")
         .start();
   }
 

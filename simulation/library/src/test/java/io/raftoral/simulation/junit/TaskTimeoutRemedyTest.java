@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 class TaskTimeoutRemedyTest {
   private static final Duration LIMIT = Duration.ofSeconds(5);
   private static final TaskType<String, String> ECHO =
-      TaskType.of("echo", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("echo", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   private static WorkflowType<String, String> job(UnaryOperator<Effect<String>> options) {
     return WorkflowType.of(

@@ -103,7 +103,9 @@ class TracesTest {
   @Test
   void theTraceOfAGatewaysCallerSpansTheStartTheAttemptAndTheWorker() {
     TaskType<String, String> render =
-        TaskType.of("render", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+        TaskType.of("render", String.class, String.class)
+            .withTimeout(Duration.ofDays(1))
+            .withRetry(RetryPolicy.NONE);
     WorkflowType<String, String> report =
         WorkflowType.of(
             "report",

@@ -343,8 +343,7 @@ class TypePauseTest {
 
     client.failStep("w0", "charge");
 
-    assertThat(result())
-        .isEqualTo(SocketTimeoutException.class.getName());
+    assertThat(result()).isEqualTo(SocketTimeoutException.class.getName());
     assertThat(calls).hasSize(1);
   }
 
@@ -390,8 +389,8 @@ class TypePauseTest {
 
   @Test
   void heldCallsOfOneNameAreToldApartByTheirBranches() {
-    open((context, _) ->
-        String.join(", ", context.all(List.of(1, 2), _ -> charge(context).call())));
+    open(
+        (context, _) -> String.join(", ", context.all(List.of(1, 2), _ -> charge(context).call())));
     client.pauseType(ORDER);
     var _ = start(1);
     elapse(ofSeconds(1));

@@ -26,7 +26,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A restart warns if a waiting step may have begun before a failover, and only then. */
 class UnrecordedAttemptTest {
   private static final TaskType<String, String> CHARGE =
-      TaskType.of("charge", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("charge", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   private static final WorkflowType<String, String> PAYMENT =
       WorkflowType.<String, String>of(

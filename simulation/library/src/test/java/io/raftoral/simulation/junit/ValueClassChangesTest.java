@@ -89,7 +89,9 @@ class ValueClassChangesTest {
 
   private static <T> T resultOfOk(Class<T> declared) {
     TaskType<String, T> task =
-        TaskType.of("check", String.class, declared).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+        TaskType.of("check", String.class, declared)
+            .withTimeout(Duration.ofDays(1))
+            .withRetry(RetryPolicy.NONE);
     WorkflowType<String, T> type =
         WorkflowType.of(
             "review",
@@ -102,7 +104,8 @@ class ValueClassChangesTest {
             .register(type)
             .worker(worker ->
                 worker.handle(
-                    TaskType.of("check", String.class, Ok.class).withTimeout(Duration.ofDays(1)), (input, effect) -> new Ok(true)))
+                    TaskType.of("check", String.class, Ok.class).withTimeout(Duration.ofDays(1)),
+                    (input, effect) -> new Ok(true)))
             .build()
             .open()) {
       return cluster.start(type, "a", "").result();

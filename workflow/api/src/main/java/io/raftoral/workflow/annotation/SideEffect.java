@@ -205,11 +205,11 @@ public @interface SideEffect {
    * unknown.
    *
    * <p>The value names a method in the same class that determines the outcome of an {@link
-   * Delivery#AT_MOST_ONCE} side effect after a node failure, a timeout or any exception.
-   * The method takes either the side
-   * effect's parameters or none, and returns a {@link io.raftoral.workflow.Verified} of the side
-   * effect's return type. Inside it, {@link io.raftoral.workflow.Workflow#idempotencyKey()} returns
-   * the key of the attempt whose outcome was lost.
+   * Delivery#AT_MOST_ONCE} side effect after a node failure, a timeout or any exception. The method
+   * takes either the side effect's parameters or none, and returns a {@link
+   * io.raftoral.workflow.Verified} of the side effect's return type. Inside it, {@link
+   * io.raftoral.workflow.Workflow#idempotencyKey()} returns the key of the attempt whose outcome
+   * was lost.
    *
    * <p>The body must make one request, so turn off the HTTP client's own retries and redirects.
    */

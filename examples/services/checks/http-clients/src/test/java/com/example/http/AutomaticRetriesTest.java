@@ -124,7 +124,8 @@ class AutomaticRetriesTest {
           try (exchange) {
             exchange.getRequestBody().readAllBytes();
             exchange.getResponseHeaders().add("Location", "/sent");
-            exchange.sendResponseHeaders(exchange.getRequestMethod().equals("POST") ? 303 : 200, -1);
+            exchange.sendResponseHeaders(
+                exchange.getRequestMethod().equals("POST") ? 303 : 200, -1);
           }
         });
     server.start();

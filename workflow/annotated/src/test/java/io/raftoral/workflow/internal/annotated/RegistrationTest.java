@@ -94,7 +94,10 @@ class RegistrationTest {
 
   @Test
   void jobsLogNothing() {
-    var task = TaskType.of("mail", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+    var task =
+        TaskType.of("mail", String.class, String.class)
+            .withTimeout(Duration.ofDays(1))
+            .withRetry(RetryPolicy.NONE);
     assertThat(logOf(task.asJob(), task.asJob((to, _) -> to))).isEmpty();
   }
 

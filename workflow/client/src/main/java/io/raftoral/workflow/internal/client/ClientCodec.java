@@ -183,7 +183,8 @@ public final class ClientCodec {
                   .setAfterSequence(ask.afterSequence()));
       case Request.ChangeRecovery change -> out.setChangeRecovery(WireCodec.encode(change));
       case Request.AskQueues ask ->
-          out.setAskQueues(ClientProto.AskQueues.newBuilder().setName(ask.name()).setAfter(ask.after()));
+          out.setAskQueues(
+              ClientProto.AskQueues.newBuilder().setName(ask.name()).setAfter(ask.after()));
       case Request.AskSchedules ask ->
           out.setAskSchedules(
               ClientProto.AskSchedules.newBuilder()
@@ -441,7 +442,8 @@ public final class ClientCodec {
               new Request.AskInbox(
                   in.getAskInbox().getWorkflowId(), in.getAskInbox().getAfterSequence());
           case CHANGE_RECOVERY -> WireCodec.decode(in.getChangeRecovery());
-          case ASK_QUEUES -> new Request.AskQueues(in.getAskQueues().getName(), in.getAskQueues().getAfter());
+          case ASK_QUEUES ->
+              new Request.AskQueues(in.getAskQueues().getName(), in.getAskQueues().getAfter());
           case ASK_SCHEDULES -> new Request.AskSchedules(in.getAskSchedules().getId());
           case AWAIT_UPDATE ->
               new Request.AwaitUpdate(

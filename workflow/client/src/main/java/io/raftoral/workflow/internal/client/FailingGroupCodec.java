@@ -41,7 +41,8 @@ final class FailingGroupCodec {
   private static FailingStepGroup.Message decode(
       FailingGroups.Group group, RunFilter filter, FailingGroups.MessageCount message) {
     String value =
-        SearchValues.ofFailingStep(group.getStep(), group.getFailureType() + ": " + message.getText());
+        SearchValues.ofFailingStep(
+            group.getStep(), group.getFailureType() + ": " + message.getText());
     return new FailingStepGroup.Message(
         message.getText(),
         message.getCount(),

@@ -652,7 +652,8 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
             callerIdentity);
     Object response;
     try {
-      response = PAYLOADS.decode("the response", Object.class, ask(request, Answer.Answered.class).json());
+      response =
+          PAYLOADS.decode("the response", Object.class, ask(request, Answer.Answered.class).json());
     } catch (RefusedException refused) {
       if (refused.code() != RefusedException.Code.BAD_REQUEST) {
         throw refused;

@@ -113,7 +113,8 @@ final class ProtocolQueues implements Queues {
   }
 
   private List<QueueDescription> fetchDescriptions(String name, String after) {
-    return ProtocolClient.expected(Answer.Queues.class, sender.apply(new Request.AskQueues(name, after)))
+    return ProtocolClient.expected(
+            Answer.Queues.class, sender.apply(new Request.AskQueues(name, after)))
         .queues();
   }
 }

@@ -78,7 +78,9 @@ public final class QueuePurge {
     if (!waits.isEmpty() && !queue.revision().equals(parts.group(1))) {
       throw new RefusedException(
           Code.ID_IN_USE,
-          "nothing was done to queue \"" + name + "\": it was modified after the preview; preview it again");
+          "nothing was done to queue \""
+              + name
+              + "\": it was modified after the preview; preview it again");
     }
     // From the back, because the front may be dispatched at any time. Each part is read again just
     // before it is terminated, to spare the runs that have started meanwhile.

@@ -40,7 +40,8 @@ public final class JsonMatch {
   private static final Pattern NUMBER =
       Pattern.compile("[+-]?\\d{1,200}(\\.\\d{1,200})?([eE][+-]?\\d{1,9})?");
   private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
-  private static final Pattern UUID = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){4}\\p{XDigit}{8}");
+  private static final Pattern UUID =
+      Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){4}\\p{XDigit}{8}");
 
   /**
    * The result for one value.
@@ -166,7 +167,8 @@ public final class JsonMatch {
     if (operand.isNumber() || timeKind != null) {
       return value.isEmpty()
           ? Decision.NO
-          : mismatch(timeKind == null ? "text; quote the bound to order it as text" : "text, not a time");
+          : mismatch(
+              timeKind == null ? "text; quote the bound to order it as text" : "text, not a time");
     }
     return order(canonical(value).compareTo(canonical(text)));
   }

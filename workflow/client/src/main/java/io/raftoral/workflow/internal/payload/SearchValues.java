@@ -83,7 +83,9 @@ public final class SearchValues {
     if (isMessage && !match.isEquality()) {
       throw new IllegalArgumentException("a message can only be selected with =");
     }
-    return isMessage || condition.variable().equals(RunSearch.FAILING) ? match.orAnyElement() : match;
+    return isMessage || condition.variable().equals(RunSearch.FAILING)
+        ? match.orAnyElement()
+        : match;
   }
 
   private static JsonMatch matchingScalar(VariableCondition condition) {

@@ -74,8 +74,7 @@ public record TaskExecution(
 
   /** Returns an upper bound for the encoded size. */
   public long maxBytes() {
-    long chars =
-        id.length() + effect.workflowId().length() + 3L * attemptKey.length() + 512;
+    long chars = id.length() + effect.workflowId().length() + 3L * attemptKey.length() + 512;
     for (Map.Entry<String, String> header : effect.headers().entrySet()) {
       chars += header.getKey().length() + header.getValue().length() + 4;
     }

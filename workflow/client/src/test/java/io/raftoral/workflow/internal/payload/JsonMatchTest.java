@@ -40,7 +40,8 @@ class JsonMatchTest {
         for (Object spelling : List.of(time, time.toOffsetDateTime(), time.toInstant())) {
           String json = "\"" + spelling + "\"";
           assertThat(matches(json, Comparison.LESS, "\"" + bound + "\"")).isEqualTo(seconds < 0);
-          assertThat(matches("\"" + bound + "\"", Comparison.NOT_EQUAL, json)).isEqualTo(seconds != 0);
+          assertThat(matches("\"" + bound + "\"", Comparison.NOT_EQUAL, json))
+              .isEqualTo(seconds != 0);
         }
       }
     }

@@ -144,7 +144,8 @@ class WorkerLoopTest {
               Map.of(),
               true,
               EffectCounts.NONE);
-      return new TaskExecution(id, "null".getBytes(UTF_8), new byte[0], effect, "key", Map.of(), 1024);
+      return new TaskExecution(
+          id, "null".getBytes(UTF_8), new byte[0], effect, "key", Map.of(), 1024);
     }
 
     @Override

@@ -206,7 +206,8 @@ class StepDefaultsTest {
     "in a compensation, 6, false",
     "in cleanup, 6, false"
   })
-  void anUpdateFailsAfterThreeRefusedConnectionsUnlessItCleansUp(String how, int calls, boolean isDone) {
+  void anUpdateFailsAfterThreeRefusedConnectionsUnlessItCleansUp(
+      String how, int calls, boolean isDone) {
     service.failure = new UncheckedIOException(new ConnectException());
     RacingCluster cluster = call("wait");
     cluster.deployed.execute(

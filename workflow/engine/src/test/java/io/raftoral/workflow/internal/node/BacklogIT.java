@@ -62,7 +62,9 @@ class BacklogIT {
    * failed attempt.
    */
   private static final TaskType<String, Integer> HASH =
-      TaskType.of("hash", String.class, Integer.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("hash", String.class, Integer.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   private static final WorkflowType<String, Integer> WITH_TASK =
       WorkflowType.of(

@@ -109,7 +109,8 @@ class EncryptedSearchTest {
     assertThat(found(RunSearch.ALL.withFailure("java.lang.IllegalStateException"))).hasSize(2);
     for (String failure : List.of("java.lang.IllegalStateException: card", "shop.Illegal")) {
       assertRejected(
-          () -> client.search(RunSearch.ALL.withFailure(failure)), "failure messages are encrypted");
+          () -> client.search(RunSearch.ALL.withFailure(failure)),
+          "failure messages are encrypted");
     }
   }
 

@@ -43,7 +43,9 @@ class ManyWaitsIT {
   private static final Duration LONG = Duration.ofMinutes(10);
   private static final Duration LEASE = Duration.ofSeconds(5);
   private static final TaskType<Integer, Integer> PAY =
-      TaskType.of("pay", Integer.class, Integer.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("pay", Integer.class, Integer.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
   private static final WorkflowType<Integer, Integer> ECHO =
       WorkflowType.of("echo", 1, Integer.class, Integer.class, (_, input) -> input);
   private static final WorkflowType<Integer, Integer> ORDER =

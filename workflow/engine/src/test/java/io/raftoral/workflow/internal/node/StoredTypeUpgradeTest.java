@@ -132,7 +132,10 @@ class StoredTypeUpgradeTest {
   @Test
   void aJobNeedsNoAcknowledgement() {
     WorkflowType<?, ?> job =
-        TaskType.of("resize", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE).asJob();
+        TaskType.of("resize", String.class, String.class)
+            .withTimeout(Duration.ofDays(1))
+            .withRetry(RetryPolicy.NONE)
+            .asJob();
     for (WorkflowType<?, ?> type : List.of(job.withOldRules(OldRules.EDITION_1), job)) {
       try (RaftoralNode node = node("n1", PLAIN).register(type).start()) {
         assertThat(editionOfNewRun(node.client(), "with-" + type.oldRules().edition()))

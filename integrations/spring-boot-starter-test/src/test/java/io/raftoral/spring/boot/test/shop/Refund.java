@@ -10,7 +10,9 @@ import java.time.Duration;
 @DistributedWorkflow
 public class Refund {
   private static final TaskType<String, String> REFUND =
-      TaskType.of("refund", String.class, String.class).withTimeout(Duration.ofDays(1)).withRetry(RetryPolicy.NONE);
+      TaskType.of("refund", String.class, String.class)
+          .withTimeout(Duration.ofDays(1))
+          .withRetry(RetryPolicy.NONE);
 
   public String run(String order) {
     return Workflow.task(REFUND, order).call();

@@ -236,7 +236,9 @@ final class RunScan {
         return false;
       }
     }
-    if (!search.text().isEmpty() && !table.idContains(row, freeText) && !anyValueContainsText(row)) {
+    if (!search.text().isEmpty()
+        && !table.idContains(row, freeText)
+        && !anyValueContainsText(row)) {
       return false;
     }
     if (mismatched != null) {

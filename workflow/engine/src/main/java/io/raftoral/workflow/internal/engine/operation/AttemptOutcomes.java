@@ -185,7 +185,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     }
     return thrown == null
         ? new AttemptFacts(Body.RETURNED, cancelled, false, null)
-        : new AttemptFacts(Body.FAILED, false, false, rules.factsOf(logFailure(thrown)).unwrapped());
+        : new AttemptFacts(
+            Body.FAILED, false, false, rules.factsOf(logFailure(thrown)).unwrapped());
   }
 
   private Outcome buildOutcome(Verdict verdict, Result bodyResult) {

@@ -219,7 +219,8 @@ public final class EngineViews {
     }
     if (!QueueKeys.isCursor(after)) {
       return new Answer.Refused(
-          Refusal.BAD_REQUEST, "the cursor is not valid: use that of a permit holder or waiting entry");
+          Refusal.BAD_REQUEST,
+          "the cursor is not valid: use that of a permit holder or waiting entry");
     }
     QueueDescription found = reader.queue(name, after, clock.nowMs());
     return found == null

@@ -75,7 +75,8 @@ final class FailureMessages {
         .stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
         .limit(MAX_SHOWN)
-        .map(each -> MessageCount.newBuilder().setText(each.getKey()).setCount(each.getValue()).build())
+        .map(each ->
+            MessageCount.newBuilder().setText(each.getKey()).setCount(each.getValue()).build())
         .toList();
   }
 
@@ -97,7 +98,8 @@ final class FailureMessages {
           if (message != null && Envelopes.isSealed(message)) {
             throw EncryptedFields.failureMessage();
           }
-          for (String form : message == null ? List.<String>of() : List.of(message, masked(message))) {
+          for (String form :
+              message == null ? List.<String>of() : List.of(message, masked(message))) {
             values.add(
                 SearchValues.ofFailingStep(
                     step.oldest().getEffect(), step.oldest().getFailureType() + ": " + form));

@@ -48,7 +48,9 @@ record ResultPreviews(EngineConfig config, WorkflowTypes types, StateReader read
             .map(effect -> effect.getKey().getGenericReturnType())
             .distinct()
             .toList();
-    return found.size() != 1 ? null : found.getFirst() == void.class ? Void.class : found.getFirst();
+    return found.size() != 1
+        ? null
+        : found.getFirst() == void.class ? Void.class : found.getFirst();
   }
 
   private @Nullable String problem(Request.CompleteStep request, RunInfo run, Type type) {

@@ -165,7 +165,8 @@ public final class QueueKeys {
   public Range from(String cursor, Range range) {
     byte[] end = HexFormat.of().parseHex(cursor);
     byte[] key = ByteBuffer.allocate(prefix.length + end.length).put(prefix).put(end).array();
-    return Arrays.compareUnsigned(key, range.from()) > 0 && Arrays.compareUnsigned(key, range.to()) < 0
+    return Arrays.compareUnsigned(key, range.from()) > 0
+            && Arrays.compareUnsigned(key, range.to()) < 0
         ? new Range(key, range.to())
         : range;
   }

@@ -1010,7 +1010,8 @@ public sealed class StateReader permits StateWriter {
           return permitHolders.size() < QueueDescription.MAX_PLACES;
         });
     WorkflowProto.Queue queue = RecordCodec.parse(WorkflowProto.Queue.parser(), stored);
-    return describe(queue, permitHolders, waiters(queue, after, QueueDescription.MAX_PLACES), nowMs);
+    return describe(
+        queue, permitHolders, waiters(queue, after, QueueDescription.MAX_PLACES), nowMs);
   }
 
   private QueueDescription describe(
@@ -1045,7 +1046,9 @@ public sealed class StateReader permits StateWriter {
         (key, ref) -> {
           String cursor = queueKeys.cursor(key);
           QueueWait wait =
-              QueueKeys.isRun(ref) ? describeWaitingRun(ref, cursor) : describeWaitingEffect(ref, cursor);
+              QueueKeys.isRun(ref)
+                  ? describeWaitingRun(ref, cursor)
+                  : describeWaitingEffect(ref, cursor);
           if (wait != null && !cursor.equals(after)) {
             waits.add(wait);
           }
