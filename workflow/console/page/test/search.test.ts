@@ -21,7 +21,7 @@ before(async () => {
     ({ page } = await openTab(browser));
     page.setDefaultTimeout(60_000);
     await page.setViewportSize({ width: 1366, height: 657 });
-    await poll<RunPage>('runs', found => found.index?.ready);
+    await poll<RunPage>('runs', found => found.index?.ready === true);
   }
 });
 
