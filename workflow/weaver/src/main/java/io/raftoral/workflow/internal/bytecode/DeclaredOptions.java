@@ -53,7 +53,7 @@ public final class DeclaredOptions {
    * Whether the step retries an exception and all of its subclasses, and then waits for an operator
    * instead of throwing it.
    *
-   * @param waitsByDefault false in an update handler, and for a workflow's own tool
+   * @param waitsByDefault false for a read-only step in an update handler, and for a workflow's own tool
    */
   public boolean waitsAfter(String exception, boolean waitsByDefault) {
     boolean waits =
@@ -67,6 +67,10 @@ public final class DeclaredOptions {
             .flatMap(each -> Annotated.classes(each, "notOn"))
             .noneMatch(
                 each -> index.isSubtype(exception, each) || index.isSubtype(each, exception));
+  }
+
+  public boolean isReadOnly() {
+    return Annotated.isTrue(options, "readOnly");
   }
 
   private static Stream<Annotation> retries(Annotation options) {

@@ -142,7 +142,10 @@ final class CatchRules {
   private boolean waitsAfter(Declared effect, String exception, boolean isInUpdate) {
     boolean isOwnTool =
         Annotated.isTool(effect.method()) && trace.isWorkflow(ClassIndex.name(effect.owner()));
-    return new DeclaredOptions(index, effect).waitsAfter(exception, !isInUpdate && !isOwnTool);
+    DeclaredOptions options = new DeclaredOptions(index, effect);
+    // An update's step that changes something keeps retrying while it is in doubt.
+    boolean givesUp = isOwnTool || isInUpdate && options.isReadOnly();
+    return options.waitsAfter(exception, !givesUp);
   }
 
   /** Finds a catch block that runs only after an operator has given up on a waiting step. */
