@@ -14,7 +14,7 @@ public interface ChildWorkflow<O extends @Nullable Object> {
    *     ID belongs to another run. The {@link WorkflowFailedException#status() status}
    *     distinguishes failure from cancellation and termination
    * @throws WorkflowCancelledException if the caller is cancelled. If the child was cancelled
-   *     together with this run, this is thrown once the child has ended, or after 30 minutes
+   *     together with this run, this is thrown once the child has ended
    */
   O result();
 

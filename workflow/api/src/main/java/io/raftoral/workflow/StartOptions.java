@@ -9,9 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Options for starting a run.
  *
  * @param timeout the maximum duration of the run, including its continue-as-new successors, or null
- *     for no limit. When it expires, the run ends as {@link RunStatus#TIMED_OUT}. A run that is in
- *     a {@linkplain WorkflowContext#saga saga} at that point is cancelled and compensates first.
- *     That may take an hour, not counting retries
+ *     for no limit. When it expires, the run is cancelled. It compensates its {@linkplain
+ *     WorkflowContext#saga sagas}, finishes shielded code, and ends as {@link RunStatus#TIMED_OUT}
  * @param idReuse whether a new run starts if the previous run with this ID has ended
  * @param signal a signal delivered atomically with the start, whether or not the run already
  *     exists; null for none

@@ -14,6 +14,8 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.base.OldRules;
+import io.raftoral.workflow.internal.wire.Format;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,12 +46,15 @@ class ChildCancellationTest {
           String.class,
           String.class,
           (context, input) -> parentCode.run(context, input));
+  private final WorkflowType<String, String> storedParent =
+      WorkflowType.of("stored", 1, String.class, String.class, parent.code())
+          .withOldRules(OldRules.NONE.inFormat(Format.TENTH));
   private final WorkflowType<String, String> child =
       WorkflowType.of("child", 1, String.class, String.class, this::runChild);
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(parent, child).reset(calls::clear).build();
+      SimulatedCluster.of(3).register(parent, storedParent, child).reset(calls::clear).build();
 
   private String call(WorkflowContext context, String name) {
     return context
@@ -105,8 +110,13 @@ class ChildCancellationTest {
   }
 
   private void startAndCancel(WorkflowCode<String, String> code) {
+    startAndCancel(parent, code);
+  }
+
+  private void startAndCancel(
+      WorkflowType<String, String> type, WorkflowCode<String, String> code) {
     parentCode = code;
-    SimulatedRun<String> run = cluster.start(parent, "p", "");
+    SimulatedRun<String> run = cluster.start(type, "p", "");
     cluster.advance(MINUTE);
     run.cancel("changed my mind");
     cluster.advance(MINUTE.multipliedBy(10));
@@ -228,9 +238,9 @@ class ChildCancellationTest {
   /** A saga waits once for the result, and once more before it compensates. */
   @ParameterizedTest
   @CsvSource({"false, 30", "true, 60"})
-  void parentWaitsThirtyMinutesForAChildThatIgnoresCancellationEvenAcrossARestart(
+  void storedParentWaitsThirtyMinutesForAChildThatIgnoresCancellationEvenAcrossARestart(
       boolean inSaga, int minutes) {
-    startAndCancel((context, _) -> {
+    startAndCancel(storedParent, (context, _) -> {
       if (inSaga) {
         return awaitChild(context, "ignoring");
       }
@@ -250,9 +260,9 @@ class ChildCancellationTest {
   }
 
   @Test
-  void timedOutParentStillCompensatesIfItsChildIgnoresCancellation() {
+  void timedOutStoredParentStillCompensatesIfItsChildIgnoresCancellation() {
     parentCode = (context, _) -> awaitChild(context, "ignoring");
-    var _ = cluster.client().start(parent, "p", "", StartOptions.DEFAULT.withTimeout(MINUTE));
+    var _ = cluster.client().start(storedParent, "p", "", StartOptions.DEFAULT.withTimeout(MINUTE));
     cluster.advance(Duration.ofHours(2));
     assertThat(status("p")).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(calls.values()).containsExactly("refund p");

@@ -9,6 +9,8 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.base.OldRules;
+import io.raftoral.workflow.internal.wire.Format;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +27,10 @@ class RunTimeoutsTest {
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
     return WorkflowType.of(name, 1, String.class, String.class, code);
+  }
+
+  private static WorkflowType<String, String> storedBy010(WorkflowType<String, String> type) {
+    return type.withOldRules(OldRules.NONE.inFormat(Format.TENTH));
   }
 
   private static SimulatedCluster start(StartOptions options, WorkflowType<?, ?>... types) {
@@ -50,7 +56,7 @@ class RunTimeoutsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"nothing", "failover", "restart", "child", "child and failover"})
-  void aCompensationThatAwaitsASignalEndsAfterAnHour(String variant) {
+  void aStoredRunsCompensationThatAwaitsASignalEndsAfterAnHour(String variant) {
     var child = type("child", (context, _) -> context.receive("approval", String.class));
     var order =
         type(
@@ -65,7 +71,7 @@ class RunTimeoutsTest {
                   });
                   return context.receive("never", String.class);
                 }));
-    try (SimulatedCluster cluster = start(ONE_MINUTE, order, child)) {
+    try (SimulatedCluster cluster = start(ONE_MINUTE, storedBy010(order), child)) {
       cluster.advance(Duration.ofMinutes(30));
       if (variant.contains("failover")) {
         var _ = cluster.killLeader();
@@ -78,7 +84,7 @@ class RunTimeoutsTest {
   }
 
   @Test
-  void aTimeoutOutsideASagaRunsNoMoreCode() {
+  void aStoredRunsTimeoutOutsideASagaRunsNoMoreCode() {
     var order =
         type(
             "w",
@@ -89,7 +95,7 @@ class RunTimeoutsTest {
                 var _ = context.shielded(() -> call(context, "release"));
               }
             });
-    try (SimulatedCluster cluster = start(ONE_MINUTE, order)) {
+    try (SimulatedCluster cluster = start(ONE_MINUTE, storedBy010(order))) {
       assertThat(statusAfter(cluster, 2)).isEqualTo(RunStatus.TIMED_OUT);
       assertThat(ledger).isEmpty();
     }

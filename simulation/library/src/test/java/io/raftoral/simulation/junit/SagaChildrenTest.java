@@ -15,6 +15,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.base.OldRules;
+import io.raftoral.workflow.internal.wire.Format;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -304,7 +305,7 @@ class SagaChildrenTest {
 
   @ParameterizedTest(name = "timed out: {0}")
   @ValueSource(booleans = {false, true})
-  void aStuckChildDelaysTheCompensationByHalfAnHour(boolean timesOut) {
+  void aStuckChildDelaysAStoredRunsCompensationByHalfAnHour(boolean timesOut) {
     var type =
         type((context, _) ->
             saga(
@@ -314,9 +315,10 @@ class SagaChildrenTest {
                   var _ = context.startChild(booking, "also stuck", "stuck");
                   return timesOut ? stuck.result() : book(context, "flight").result();
                 }));
-    try (VirtualCluster cluster = VirtualCluster.of(3).register(type, booking).open()) {
+    var stored = type.withOldRules(OldRules.NONE.inFormat(Format.TENTH));
+    try (VirtualCluster cluster = VirtualCluster.of(3).register(stored, booking).open()) {
       Duration timeout = timesOut ? ofSeconds(1) : Duration.ofHours(10);
-      var _ = cluster.client().start(type, "w", "", StartOptions.DEFAULT.withTimeout(timeout));
+      var _ = cluster.client().start(stored, "w", "", StartOptions.DEFAULT.withTimeout(timeout));
       cluster.advance(ofMinutes(20));
       cluster.restartAll();
       cluster.advance(ofMinutes(9));

@@ -94,6 +94,12 @@ public enum RecordedRule {
   /** The journal marks the entries of compensations. Protects restarts of an unmarked saga. */
   COMPENSATION_MARKS(Scope.JOURNAL, 6),
 
+  /**
+   * A timeout cancels the run wherever it is, and cleanup has no time limit, not even while it
+   * waits for a child. Protects compensations that began beside a child that was still open.
+   */
+  UNLIMITED_CLEANUP(Scope.JOURNAL, 11),
+
   /** The run may compensate after its deadline or journal limit. Protects a caught limit. */
   COMPENSATION_AT_LIMITS(Scope.RUN, 2),
 

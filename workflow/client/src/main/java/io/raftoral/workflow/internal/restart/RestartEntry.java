@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
  *
  * @param location its branch label and its position in that branch
  * @param position the lowest restart position that keeps it
- * @param failure the first lines of a failed attempt's stack trace, or the run's whole trace
+ * @param failure the first lines of a failed attempt's stack trace, the run's whole trace, or a
+ *     cancellation's reason
  */
 record RestartEntry(
     Kind kind,
@@ -92,7 +93,7 @@ record RestartEntry(
   }
 
   private static List<String> failure(Kind kind, RestartFacts facts, String text) {
-    if (Kind.EXCEPTIONAL_ENDS.contains(kind)) {
+    if (Kind.EXCEPTIONAL_ENDS.contains(kind) || kind == Kind.CANCEL) {
       return List.of(text);
     }
     if (kind != Kind.EFFECT || HistoryFacts.isSuccess(facts)) {

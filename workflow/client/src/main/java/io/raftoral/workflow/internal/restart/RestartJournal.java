@@ -75,6 +75,9 @@ final class RestartJournal {
    */
   final long lastDoubtfulCancel;
 
+  /** The position at which the code first received the timeout that ended it; 0 if it has not. */
+  final long timeout;
+
   /** The position of a fork that a restart cannot keep, because it has no join; 0 if none. */
   final long unjoinedFork;
 
@@ -112,6 +115,14 @@ final class RestartJournal {
             lastPosition(entries, each -> each.isIn(Kind.STEPS)));
     lastWait = lastPosition(main, each -> each.isIn(Kind.WAITS) && !each.facts().hasCompensation());
     lastCancel = lastPosition(entries, each -> each.is(Kind.CANCEL));
+    RestartEntry timedOut = end != null && end.is(Kind.TIMED_OUT) ? end : null;
+    timeout =
+        entries.stream()
+            .filter(each ->
+                timedOut != null && each.is(Kind.CANCEL) && timedOut.includesFailureOf(each))
+            .mapToLong(RestartEntry::position)
+            .min()
+            .orElse(0);
     lastDoubtfulCancel =
         lastPosition(
             entries,

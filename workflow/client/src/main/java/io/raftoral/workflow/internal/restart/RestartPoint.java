@@ -64,6 +64,10 @@ public final class RestartPoint {
 
   private void moveBeforeSagasAndForks() {
     moveBeforeSagas();
+    if (cause == null && journal.timeout > 0) {
+      // Otherwise the new run would replay the timeout.
+      position = Math.min(position, journal.timeout - 1);
+    }
     long fork = journal.unjoinedFork;
     if (fork > 0 && fork <= position) {
       position = fork - 1;

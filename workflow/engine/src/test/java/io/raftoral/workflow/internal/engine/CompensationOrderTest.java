@@ -2,6 +2,7 @@ package io.raftoral.workflow.internal.engine;
 
 import static io.raftoral.workflow.internal.engine.RacingCluster.SECOND;
 import static io.raftoral.workflow.internal.engine.RacingCluster.call;
+import static io.raftoral.workflow.internal.engine.RacingCluster.storedBy010;
 import static io.raftoral.workflow.internal.engine.RacingCluster.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -239,7 +240,7 @@ class CompensationOrderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"child", "signal", "poll"})
-  void aHandlerThatStartsAfterTheDeadlineDoesNotKeepTheRunOpen(String step) {
+  void aHandlerThatStartsAfterTheDeadlineDoesNotKeepAStoredRunOpen(String step) {
     var child = type("child", (_, _) -> "");
     var type =
         type((context, _) -> {
@@ -255,7 +256,7 @@ class CompensationOrderTest {
               });
           return charge(context).withFinishOnCancel().call();
         });
-    RacingCluster run = start(100, type, child);
+    RacingCluster run = start(100, storedBy010(type), child);
     run.nodes.advance(200);
     run.signal("mail", "");
 
@@ -445,13 +446,13 @@ class CompensationOrderTest {
   }
 
   @Test
-  void aTimeoutOutsideASagaReportsTheCleanupAndTheHandlerThatItEnds() {
+  void aStoredRunsTimeoutOutsideASagaReportsTheCleanupAndTheHandlerThatItEnds() {
     var type =
         type((context, _) -> {
           context.onSignal("mail", String.class, _ -> context.sleep(Duration.ofDays(1)));
           return context.shielded(() -> charge(context).call());
         });
-    RacingCluster run = start(1_000, type);
+    RacingCluster run = start(1_000, storedBy010(type));
     run.signal("mail", "");
 
     assertThat(run.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);

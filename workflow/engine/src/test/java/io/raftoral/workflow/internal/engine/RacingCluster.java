@@ -12,6 +12,7 @@ import io.raftoral.workflow.internal.base.OldRules;
 import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.wire.Answer;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Request;
 import java.time.Duration;
 import java.util.List;
@@ -76,6 +77,11 @@ final class RacingCluster {
 
   static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
     return SingleAttempts.of(WorkflowType.of(name, 1, String.class, String.class, code));
+  }
+
+  /** Gives a type's runs the rules of release 0.10.0. */
+  static WorkflowType<String, String> storedBy010(WorkflowType<String, String> type) {
+    return type.withOldRules(OldRules.NONE.inFormat(Format.TENTH));
   }
 
   RacingCluster start() {

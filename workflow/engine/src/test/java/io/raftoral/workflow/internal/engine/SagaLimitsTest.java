@@ -30,6 +30,10 @@ class SagaLimitsTest {
     start(timeoutMs, RacingCluster.type(code));
   }
 
+  private void startStored(WorkflowCode<String, String> code, long timeoutMs) {
+    start(timeoutMs, RacingCluster.storedBy010(RacingCluster.type(code)));
+  }
+
   private void start(long timeoutMs, WorkflowType<?, ?>... types) {
     cluster =
         TestCluster.of(
@@ -121,8 +125,8 @@ class SagaLimitsTest {
   }
 
   @Test
-  void aRunStillOpenAnHourAfterItsTimeoutIsForciblyEnded() {
-    start(
+  void aStoredRunStillOpenAnHourAfterItsTimeoutIsForciblyEnded() {
+    startStored(
         (context, input) -> {
           try {
             return charge(context, Duration.ofDays(1));
@@ -157,9 +161,9 @@ class SagaLimitsTest {
   }
 
   @Test
-  void aRunInAnInfiniteLoopEndsSoonAfterItsTimeout() {
+  void aStoredRunInAnInfiniteLoopEndsSoonAfterItsTimeout() {
     boolean[] released = new boolean[1];
-    start(
+    startStored(
         (context, input) -> {
           // Simulate a long computation that does not call the engine.
           while (!released[0]) {

@@ -34,6 +34,9 @@ class ScheduleSkipsTest {
 
   private static final int STUCK = 1_000_000;
 
+  /** Makes the job wait for a signal, which a cancellation or timeout interrupts. */
+  private static final int AWAITS_SIGNAL = -1;
+
   /** Runs for the number of minutes in its input, even if it is cancelled. */
   private static final WorkflowType<Integer, Integer> JOB =
       WorkflowType.of(
@@ -42,6 +45,9 @@ class ScheduleSkipsTest {
           Integer.class,
           Integer.class,
           (context, minutes) -> {
+            if (minutes == AWAITS_SIGNAL) {
+              return context.receive("never", Integer.class);
+            }
             context.shielded(() -> context.sleep(Duration.ofMinutes(minutes)));
             return minutes;
           });
@@ -126,7 +132,7 @@ class ScheduleSkipsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aRunTimeoutEndsEachStuckRunBeforeTheNextDueTime(boolean isQueued) {
-    Schedule unlimited = schedule(HOURLY, OverlapPolicy.SKIP, STUCK);
+    Schedule unlimited = schedule(HOURLY, OverlapPolicy.SKIP, AWAITS_SIGNAL);
     start(unlimited);
     String revision = stored().seen().revision();
     assertThat(execute(new Request.PutQueue("q", QueueLimits.NONE, false, "q"))).isCompleted();

@@ -208,7 +208,7 @@ class StepResourcesTest {
   }
 
   @Test
-  void aChildIsNotEvictedDuringAStepWhileItsHandlerAwaitsAnOverdueParent() {
+  void aChildIsNotEvictedDuringAStepWhileItsHandlerAwaitsAnOverdueStoredParent() {
     List<World> world = new ArrayList<>();
     EffectBody<String> slow =
         call -> {
@@ -237,7 +237,7 @@ class StepResourcesTest {
         TestCluster.unopened(
             1,
             config -> config.withLimits(config.limits().withMaxRunMemoryBytes(400_000)),
-            parent,
+            RacingCluster.storedBy010(parent),
             child);
     nodes.open().elect(1);
     nodes.settle();

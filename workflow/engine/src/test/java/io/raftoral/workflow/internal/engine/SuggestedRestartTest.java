@@ -7,7 +7,9 @@ import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.StartOptions;
@@ -429,13 +431,32 @@ class SuggestedRestartTest {
     }
     cluster.nodes.advance(60_000);
     client.terminate("w", "asleep");
-    assertDoubt("busy", "in flight when the run ended");
+    assertDoubt("busy", "was interrupted at position 1");
     assertThat(client.restartPlan("idle", 0).warning()).isEmpty();
     assertThat(client.restartPlan("w", 0).warning()).isEmpty();
   }
 
   @Test
-  void aTimeoutThatOvertakesARefusedOutcomeRaisesADoubt() {
+  void aRunThatTimedOutRestartsBeforeItsTimeout() {
+    var type =
+        RacingCluster.type(
+            (context, _) -> call(context, "charge") + context.receive("go", String.class));
+    cluster = new RacingCluster(type);
+    client.start(type, "w", "", StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(50)));
+    cluster.nodes.advance(60_000);
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+
+    RestartPlan plan = client.restartPlan("w", 0);
+    client.restart("w", plan.position());
+    cluster.signal("go", "d");
+
+    assertThat(plan.warning()).isEmpty();
+    cluster.assertResult("charged");
+    assertThat(ledger).containsExactly("charge");
+  }
+
+  @Test
+  void aStoredRunsTimeoutThatOvertakesARefusedOutcomeRaisesADoubt() {
     var type =
         RacingCluster.type((context, _) ->
             context
@@ -448,7 +469,7 @@ class SuggestedRestartTest {
                         })
                     .call()
                 + context.receive("go", String.class));
-    cluster = new RacingCluster(type);
+    cluster = new RacingCluster(RacingCluster.storedBy010(type));
     client.start(type, "w", "", StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(5)));
     cluster.nodes.advance(4_999);
     cluster.nodes.node(1).group.mode(TestGroup.Mode.APPEND);

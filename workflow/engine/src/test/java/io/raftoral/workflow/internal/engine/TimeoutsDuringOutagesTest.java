@@ -190,10 +190,11 @@ class TimeoutsDuringOutagesTest {
   }
 
   @Test
-  void anyOtherWaitEndsAfterTheHourWithAWarning() {
-    RacingCluster cluster =
-        start((context, _) ->
+  void anyOtherWaitOfAStoredRunEndsAfterTheHourWithAWarning() {
+    var type =
+        RacingCluster.type((context, _) ->
             undoAtTimeout(context, () -> context.receive("approval", String.class)));
+    RacingCluster cluster = start(RacingCluster.storedBy010(type));
     cluster.nodes.advance(61 * MINUTE_MS - 1_000);
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
 

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChildWait implements Branch.AwaitedEvent {
   /**
-   * How long a cancelled parent waits for its child to compensate. A timed-out run has one hour for
-   * compensation, so this leaves half of it for the parent's own steps.
+   * How long a race waits for the children of its losers. A stored run also limits its other waits
+   * for a cancelled child, which leaves it half of the hour after a timeout for its own steps.
    */
   private static final long COMPENSATION_WAIT_MS = 30 * 60_000;
 
@@ -84,12 +84,15 @@ final class ChildWait implements Branch.AwaitedEvent {
                 + "\" to compensate; new runs end that wait");
       }
     }
-    deferredUntilMs = waitEndMs(context, cancelledMs);
+    deferredUntilMs = waitEndMs(context, cancelledMs, false);
     return context.services().clock().nowMs() < deferredUntilMs;
   }
 
   /** When a run stops waiting for the children that were cancelled at this time. */
-  static long waitEndMs(RunEnvironment context, long cancelledMs) {
+  static long waitEndMs(RunEnvironment context, long cancelledMs, boolean isRace) {
+    if (context.has(RecordedRule.UNLIMITED_CLEANUP)) {
+      return isRace ? cancelledMs + COMPENSATION_WAIT_MS : RunHead.NEVER;
+    }
     long latestStartMs =
         context
             .branch()

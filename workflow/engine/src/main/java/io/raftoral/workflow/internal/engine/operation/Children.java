@@ -320,7 +320,7 @@ final class Children {
     }
     context.branch().scope().removeHandlers();
     try {
-      for (String id : context.branch().sagas().runWithShield(() -> end(open))) {
+      for (String id : context.branch().sagas().runWithShield(() -> end(open, true))) {
         context.ledger().onChildLeft(context.work(), id, Cause.LOST_RACE);
       }
     } catch (LimitExceededException _) {
@@ -339,9 +339,10 @@ final class Children {
   /**
    * Cancels those of these children that may be open, and waits until they have ended.
    *
+   * @param isRace whether their branch has lost a race, which does not wait indefinitely
    * @return the children that completed nevertheless; only for warnings
    */
-  List<String> end(Collection<String> ids) {
+  List<String> end(Collection<String> ids, boolean isRace) {
     List<String> open =
         ids.stream().filter(unawaited::containsKey).limit(MAX_ENDED_BY_SAGA).toList();
     for (String id : open) {
@@ -351,15 +352,18 @@ final class Children {
       }
     }
     // Replay follows the recorded outcomes, so replicas need not agree on this time.
-    long untilMs = ChildWait.waitEndMs(context, context.branch().journal().operationStartMs());
+    long untilMs =
+        ChildWait.waitEndMs(context, context.branch().journal().operationStartMs(), isRace);
     List<String> completed = new ArrayList<>();
     for (String id : open) {
       boolean isCancelled = unawaited.get(id) != Unawaited.SHIELDED;
       Outcome end = awaitEnd(id, untilMs);
       context.incarnation.exemptLastPosition();
       if (!(end instanceof Outcome.ChildEnded ended)) {
-        // An enclosing saga or race does not wait again.
-        open.forEach(unawaited::remove);
+        if (!context.has(RecordedRule.UNLIMITED_CLEANUP)) {
+          // In a stored run, an enclosing saga or race does not wait again.
+          open.forEach(unawaited::remove);
+        }
         break;
       }
       if (isCancelled

@@ -373,7 +373,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                 }
                 return result;
               },
-              ids -> children().end(ids));
+              ids -> children().end(ids, false));
     } catch (Exception failed) {
       inheritedKeys.dropOvertaken(branch);
       throw failed;

@@ -7,6 +7,7 @@ package io.raftoral.workflow.internal.engine.replica;
  *
  * @param compensationStartMs when the time to compensate starts, unless the replica is delayed
  * @param formatCompensates whether the run's format allows compensation after the deadline
+ * @param limitsCleanup whether this is a stored run, whose cleanup is cut off after an hour
  * @param mayNeedCompensation whether the run has come far enough to have something to compensate
  * @param timeoutRecorded whether the timeout has been applied as a cancellation
  * @param blocked whether the replica cannot replay the run
@@ -18,12 +19,13 @@ record DeadlineFacts(
     long deadlineMs,
     long compensationStartMs,
     boolean formatCompensates,
+    boolean limitsCleanup,
     boolean mayNeedCompensation,
     boolean timeoutRecorded,
     boolean blocked,
     long delayedUntilMs,
     boolean queued) {
-  /** How long a run may compensate after its timeout: one hour. */
+  /** When cleanup after a timeout is reported, or cut off in a stored run: after one hour. */
   static final long COMPENSATION_TIMEOUT_MS = 3_600_000;
 
   /** The phases, in their order of precedence. */
@@ -35,12 +37,15 @@ record DeadlineFacts(
     EXPIRED,
     COMPENSATING,
     QUEUED,
-    /** After its replay, the run is cancelled if a saga is open, and otherwise ended. */
+    /** After its replay, the run is cancelled. A stored run is ended unless a saga is open. */
     DUE
   }
 
   long compensationEndMs() {
-    return Math.max(compensationStartMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
+    // A run that is blocked before its first entry has nothing to clean up.
+    return limitsCleanup || blocked
+        ? Math.max(compensationStartMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS
+        : Long.MAX_VALUE;
   }
 
   Phase phase() {

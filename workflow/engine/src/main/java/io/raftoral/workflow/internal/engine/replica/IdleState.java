@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.limiter.EffectPermits;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.Epoch;
@@ -84,9 +85,11 @@ public record IdleState(
       long minSleepMs,
       IdleWait waiting,
       List<Long> awaitedPermits) {
-    // A timeout does not limit a compensation that is retrying.
+    // Even in a stored run, a timeout does not limit a compensation that is retrying.
+    boolean isUnlimited =
+        waiting.retriesCleanup() || host.info().has(RecordedRule.UNLIMITED_CLEANUP);
     long untilMs =
-        host.isTimedOut() && waiting.retriesCleanup()
+        host.isTimedOut() && isUnlimited
             ? Math.min(waiting.untilMs(), host.cleanupWarningDueMs())
             : Math.min(waiting.untilMs(), host.info().origin().deadlineMs());
     long idleNanos = services.runtime().nanoTime() - waiting.sinceNanos();

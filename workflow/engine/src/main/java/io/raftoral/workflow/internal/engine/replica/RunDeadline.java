@@ -17,9 +17,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces a run's timeout on the active node. A run that exceeds it is ended, unless it has an
- * open saga: then it is cancelled and gets {@link DeadlineFacts#COMPENSATION_TIMEOUT_MS} to
- * compensate.
+ * Enforces a run's timeout on the active node. A run that exceeds it is cancelled, and gets a
+ * warning if it is still cleaning up an hour later.
+ *
+ * <p>The rest of this class serves runs without {@link RecordedRule#UNLIMITED_CLEANUP}. Such a run
+ * is ended, unless it has an open saga: then it is cancelled and gets {@link
+ * DeadlineFacts#COMPENSATION_TIMEOUT_MS} to compensate.
  *
  * <p>That time only limits code that hangs. It restarts whenever something else delays the run: an
  * outage of its owner, a blocked replica, a wait for memory, or a compensation or its child that is
@@ -256,7 +259,7 @@ final class RunDeadline {
   @SuppressWarnings("MixedMutabilityReturnType")
   private List<String> childrenOfCleanup() {
     try (ShortLock _ = host.hold()) {
-      if (host.isClosed() || !host.isTimedOut()) {
+      if (host.isClosed() || !host.isTimedOut() || !limitsCleanup()) {
         return List.of();
       }
       Incarnation incarnation = host.incarnation();
@@ -323,6 +326,10 @@ final class RunDeadline {
         : incarnation.cleanupDelayedUntilMs(nowMs);
   }
 
+  private boolean limitsCleanup() {
+    return !info.has(RecordedRule.UNLIMITED_CLEANUP);
+  }
+
   private DeadlineFacts collectFacts(long nowMs) {
     long deadlineMs = info.origin().deadlineMs();
     return new DeadlineFacts(
@@ -330,6 +337,7 @@ final class RunDeadline {
         deadlineMs,
         host.requests().compensationStartMs(deadlineMs),
         info.has(RecordedRule.COMPENSATION_AT_LIMITS),
+        limitsCleanup(),
         mayNeedCompensation(),
         host.isTimedOut(),
         host.blockage().isBlocked(),
@@ -341,7 +349,7 @@ final class RunDeadline {
     Incarnation incarnation = host.incarnation();
     if (incarnation == null || !isReplayComplete(incarnation)) {
       scheduleCheckIn(services.backoffMs(replayChecks++));
-    } else if (incarnation.openSagas() > 0 || incarnation.hasMainReturned()) {
+    } else if (!limitsCleanup() || incarnation.openSagas() > 0 || incarnation.hasMainReturned()) {
       proposeExpiry(nowMs, true);
     } else if (awaitsAttempt(incarnation)) {
       scheduleCheckIn(RETRY_MS);

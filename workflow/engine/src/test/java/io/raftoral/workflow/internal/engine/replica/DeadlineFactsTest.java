@@ -27,6 +27,10 @@ class DeadlineFactsTest {
           3601000, 0,    blocked empty,   EXPIRED
           3604999, 5000, recorded,        COMPENSATING
           3605000, 5000, recorded,        EXPIRED
+          3601000, 0,    new,             DUE
+          3601000, 0,    new recorded,    COMPENSATING
+          3601000, 0,    new blocked,     BLOCKED
+          3601000, 0,    new blocked empty, EXPIRED
           """)
   void theFactsDetermineThePhase(
       long nowMs, long delayedUntilMs, String flags, DeadlineFacts.Phase phase) {
@@ -36,6 +40,7 @@ class DeadlineFactsTest {
             DEADLINE_MS,
             DEADLINE_MS,
             !flags.contains("format1"),
+            !flags.contains("new"),
             !flags.contains("empty"),
             flags.contains("recorded"),
             flags.contains("blocked"),
