@@ -248,14 +248,18 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void subscriptionRefundsAnUpgradeWhoseRepliesAreAllLost() {
+  void subscriptionRefundsAnUpgradeWhoseRepliesAreLostUntilAnOperatorGivesUp() {
     var run = cluster.start(Subscription::run, "s", PLAN);
     cluster.advance(Duration.ofDays(1));
     remote.losingReplies.add("charge");
 
     assertThatThrownBy(() -> run.update(Subscription::upgrade, 800))
-        .isInstanceOf(UpdateFailedException.class);
-    assertThat(remote.effects()).containsExactly("500 from Ann");
+        .hasMessageContaining("did not occur in time");
+    assertThat(remote.effects()).containsExactly("500 from Ann", "300 from Ann");
+    cluster.client().failStep("s", "charge");
+    cluster.advance(Duration.ofMinutes(1));
+
+    assertThat(remote.effects()).containsOnly("500 from Ann");
     assertThat(run.query("cents", Integer.class)).isEqualTo(500);
   }
 
