@@ -21,6 +21,7 @@ import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,7 +58,12 @@ class QueueRoutesTest {
 
   private final String name = UUID.randomUUID().toString();
   private final String path = "/queues/" + name;
-  private final Queues queues = console.client().queues();
+  private Queues queues;
+
+  @BeforeEach
+  void connect() {
+    queues = console.client().queues();
+  }
 
   @BeforeAll
   static void open(@TempDir Path directory) {

@@ -102,9 +102,9 @@ class ReportedOutcomesTest {
   }
 
   private boolean start(String id, String account, String again) {
-    String body = "{\"type\": \"order\", \"id\": \"%s\", \"input\": \"%s\", \"again\": \"%s\"}";
+    String body = "{\"type\": \"order\", \"id\": \"%s\", \"input\": \"%s\", \"again\": \"%s\"}".formatted(id, account, again);
     return console
-        .post("/runs", body.formatted(id, account, again))
+        .post("/runs", body)
         .json()
         .get("started")
         .asBoolean();
@@ -137,8 +137,8 @@ class ReportedOutcomesTest {
     for (String overlap : List.of("SKIP", "ALLOW")) {
       String path = "/schedules/" + overlap;
       String body =
-          "{\"type\": \"order\", \"input\": \"x\", \"cron\": \"0 0 29 2 *\", \"overlap\": \"%s\"}";
-      assertThat(console.send("PUT", path, body.formatted(overlap)).status()).isEqualTo(200);
+          "{\"type\": \"order\", \"input\": \"x\", \"cron\": \"0 0 29 2 *\", \"overlap\": \"%s\"}".formatted(overlap);
+      assertThat(console.send("PUT", path, body).status()).isEqualTo(200);
       boolean waits = overlap.equals("SKIP");
 
       assertThat(summary(console.post(path + "/trigger", null, "Idempotency-Key", "k")))

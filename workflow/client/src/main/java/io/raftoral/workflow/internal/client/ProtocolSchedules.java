@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -155,14 +156,15 @@ public final class ProtocolSchedules implements Schedules {
   public List<Instant> backfillTimes(String id, Instant from, Instant to) {
     ScheduleDescription schedule = describe(id);
     Instant now = Instant.now();
-    List<Instant> times =
-        Stream.iterate(
-                schedule.timing().next(from.minusMillis(1), schedule.options()),
-                Objects::nonNull,
-                time -> schedule.timing().next(time, schedule.options()))
-            .takeWhile(time -> time.isBefore(to) && (from.isAfter(now) || !time.isAfter(now)))
-            .limit(MAX_BACKFILL + 1)
-            .toList();
+    List<Instant> times = new ArrayList<>();
+    Instant time = schedule.timing().next(from.minusMillis(1), schedule.options());
+    while (time != null
+        && time.isBefore(to)
+        && (from.isAfter(now) || !time.isAfter(now))
+        && times.size() <= MAX_BACKFILL) {
+      times.add(time);
+      time = schedule.timing().next(time, schedule.options());
+    }
     if (times.size() > MAX_BACKFILL) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,

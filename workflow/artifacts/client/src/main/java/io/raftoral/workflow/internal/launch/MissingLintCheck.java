@@ -24,18 +24,6 @@ public final class MissingLintCheck extends AbstractProcessor {
   private static final Pattern WORKFLOW =
       Pattern.compile("\\b(DistributedWorkflow|WorkflowCode|WorkflowContext|WorkflowType)\\b");
 
-  private static final String ADVICE =
-      """
-      Raftoral's determinism lint is not on the annotation processor path.
-      With Maven, replace <proc>full</proc> in the configuration of maven-compiler-plugin by these lines, \
-      and add a <path> for each other processor that you use:
-        <annotationProcessorPaths>
-          <path><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>%1$s</version></path>
-        </annotationProcessorPaths>
-      With Gradle, add the dependency annotationProcessor("io.raftoral:raftoral-client:%1$s").
-      To compile without the lint, pass -Araftoral.lint=off.\
-      """;
-
   /** Called by javac, which finds the processor by its service file. */
   public MissingLintCheck() {}
 
@@ -62,9 +50,22 @@ public final class MissingLintCheck extends AbstractProcessor {
       String version = MissingLintCheck.class.getPackage().getImplementationVersion();
       processingEnv
           .getMessager()
-          .printError(ADVICE.formatted(Objects.requireNonNullElse(version, "VERSION")));
+          .printError(advice(Objects.requireNonNullElse(version, "VERSION")));
     }
     return false;
+  }
+
+  private static String advice(String version) {
+    return """
+      Raftoral's determinism lint is not on the annotation processor path.
+      With Maven, replace <proc>full</proc> in the configuration of maven-compiler-plugin by these lines, \
+      and add a <path> for each other processor that you use:
+        <annotationProcessorPaths>
+          <path><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>%1$s</version></path>
+        </annotationProcessorPaths>
+      With Gradle, add the dependency annotationProcessor("io.raftoral:raftoral-client:%1$s").
+      To compile without the lint, pass -Araftoral.lint=off.\
+      """.formatted(version);
   }
 
   private boolean usesWorkflows(TypeElement type) {
