@@ -44,7 +44,7 @@ class ApiBoundaryTest {
           assertThat(Files.readString(file).contains("@ApiStatus.Internal"))
               .as("whether %s has @ApiStatus.Internal; pom.xml lists the public packages", relative)
               .isEqualTo(!isPublic);
-          String name = relative.getParent().toString().replace('/', '.');
+          String name = String.valueOf(relative.getParent()).replace('/', '.');
           if (name.startsWith("io.raftoral.workflow") && !MAIN_CLASS_PACKAGES.contains(name)) {
             assertThat(name.contains(".internal."))
                 .as("whether %s is internal", name)

@@ -85,8 +85,10 @@ class ScheduleCommandsTest {
                 "--to",
                 "2022-01-01T00:00:00Z"))
         .matches(
-            "report is backfilling from 2020-01-01T00:00:00Z until 2022-01-01T00:00:00Z\n"
-                + "(A run was started; 1 run waits for .*|2 runs were started\\.)\n");
+            """
+            report is backfilling from 2020-01-01T00:00:00Z until 2022-01-01T00:00:00Z
+            (A run was started; 1 run waits for .*|2 runs were started\\.)
+            """);
     await().until(() -> json("schedule", "describe", "report").path("started").intValue() == 2);
     assertThat(run("workflow", "result", "report@2021-01-01T05:00:00Z")).contains("2");
     assertThat(run("schedule", "describe", "report"))
