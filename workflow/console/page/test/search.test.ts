@@ -164,3 +164,32 @@ test('A paused type counts each held step once after a restart', options, async 
   await open('#/');
   await page.getByText('with 7 held steps').waitFor();
 });
+
+test('A step that a pause holds is completed or failed from the page, and shows no attempt', options, async () => {
+  const dialog = page.getByRole('dialog');
+  await post('types/letter/pause', {});
+  for (const id of ['held-completed', 'held-failed']) {
+    await post('runs', { type: 'letter', id, input: 'Hello' });
+    await awaitRun(id, run => run.doing.some(one => one.kind === 'paused'));
+  }
+
+  await open('#/run/held-completed');
+  await page.getByRole('button', { name: 'Complete step…' }).click();
+  await dialog.getByText('java.lang.String', { exact: true }).waitFor();
+  await dialog.getByLabel('Value, as JSON').fill('{}');
+  await dialog.getByRole('alert').getByText(/the result of step send/).waitFor();
+  await dialog.getByLabel('Value, as JSON').fill('"M-7"');
+  await dialog.getByRole('button', { name: 'Complete the step' }).click();
+  await awaitRun('held-completed', run => run.status === 'COMPLETED');
+  await page.getByRole('option', { name: /send by hand/ }).click();
+  const step = page.getByRole('region', { name: 'Selected step' });
+  await step.getByText('"M-7"').waitFor();
+  assert.equal(await step.getByText(/Attempt/).count(), 0);
+
+  await open('#/run/held-failed');
+  await page.getByRole('button', { name: 'Fail step…' }).click();
+  await dialog.getByRole('button', { name: 'Fail the step' }).click();
+  await awaitRun('held-failed', run => run.status === 'FAILED');
+  await page.getByRole('option', { name: /send/ }).click();
+  await step.getByText(/an operator failed the step/).waitFor();
+});

@@ -8,6 +8,8 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RefusedException.RefusalDetail;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.client.RunTargets;
 import java.util.Locale;
@@ -121,7 +123,7 @@ record BatchTask(
     return plan;
   }
 
-  /** Whether an action on a step was refused only because the run no longer waits at that step. */
+  /** Whether an action on a step was refused only because the run no longer waits. */
   boolean hasMovedOn(RaftoralClient client, String workflow, RaftoralException failure) {
     if (action != BatchAction.RETRY_STEP && action != BatchAction.FAIL_STEP
         || !(failure instanceof RefusedException refused)
@@ -130,12 +132,22 @@ record BatchTask(
       return false;
     }
     try {
-      RunStatus status = client.describe(workflow).summary().status();
+      RunDescription run = client.describe(workflow);
+      RunStatus status = run.summary().status();
       return status == RunStatus.COMPLETED
-          || !status.ended() && refused.code() == RefusedException.Code.BAD_REQUEST;
+          || !status.ended()
+              && refused.code() == RefusedException.Code.BAD_REQUEST
+              && run.activities().stream().noneMatch(this::needsOperator);
     } catch (RaftoralException unreadable) {
       return false;
     }
+  }
+
+  /** Whether a run waits at some step, or goes on with the step that should have failed. */
+  private boolean needsOperator(RunActivity activity) {
+    return activity.kind().equals("retry")
+        || action == BatchAction.FAIL_STEP
+            && (activity.name().equals(step) || activity.failingSince() != null);
   }
 
   /** Whether the action ends runs, which releases their queue permits. */

@@ -96,6 +96,9 @@ public final class Timeline {
     /** Whether an operator has supplied the outcome of the next effect entry. */
     boolean isSupplied;
 
+    /** Whether an operator has failed the last of the attempts while a pause held it. */
+    boolean isFailedUnstarted;
+
     /** Attempts of one effect, of which all have failed so far. */
     final List<Bar> attempts = new ArrayList<>();
 
@@ -128,7 +131,7 @@ public final class Timeline {
     to = end.isBefore(run.startedAt()) ? run.startedAt() : end;
   }
 
-  /** Sets the operators' actions, which show the steps that were completed without a backoff. */
+  /** Sets the operators' actions, which show how the steps ended that a pause held. */
   void setActions(List<RunAction> ofRun) {
     actions = ofRun;
   }
@@ -257,6 +260,15 @@ public final class Timeline {
                 action.kind().equals("complete-step")
                     && action.about().equals(entry.name())
                     && action.at().equals(entry.time()));
+    // After a backoff, the timer's entry would lie between the action and this entry.
+    branch.isFailedUnstarted =
+        state(entry) == State.FAILED
+            && actions.stream()
+                .anyMatch(action ->
+                    action.kind().equals("fail-step")
+                        && action.about().equals(entry.name())
+                        && action.at().isAfter(branch.last)
+                        && !action.at().isAfter(entry.time()));
     branch.attempts.add(bar(Kind.EFFECT, entry, operationStart(branch, entry), state(entry)));
     if (state(entry) == State.DONE) {
       endEffect(branch);
@@ -268,8 +280,8 @@ public final class Timeline {
         branch.isSupplied
             && !branch.attempts.isEmpty()
             && branch.attempts.getLast().state() == State.DONE;
-    // A supplied result is recorded like an attempt, but nothing was executed.
-    int count = branch.attempts.size() - (isSupplied ? 1 : 0);
+    // An operator's decision is recorded like an attempt, but nothing was executed.
+    int count = branch.attempts.size() - (isSupplied || branch.isFailedUnstarted ? 1 : 0);
     if (!branch.attempts.isEmpty()) {
       Bar first = branch.attempts.getFirst();
       Bar last = branch.attempts.getLast();
@@ -309,6 +321,7 @@ public final class Timeline {
     }
     branch.attempts.clear();
     branch.isSupplied &= !isSupplied;
+    branch.isFailedUnstarted = false;
     branch.pauses.forEach(this::add);
     branch.pauses.clear();
   }

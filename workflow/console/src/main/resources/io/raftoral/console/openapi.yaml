@@ -2176,7 +2176,7 @@ components:
         at: {type: string, description: "For `complete-step`. It changes with each attempt"}
         key: {type: string, description: "The operation key; absent before the first attempt"}
         input: {type: string, description: "The start of the recorded input"}
-        resultType: {type: string, description: "The Java type or `void`, if a `@SideEffect` method of the workflow class declares it"}
+        resultType: {type: string, description: "The Java type or `void`, if a `@SideEffect` method declares it"}
 
     StepCompleted:
       type: object

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +35,16 @@ class ReportedOutcomesTest {
 
   public interface Bank {
     Receipt book(String account);
+
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1, thenWait = true))
+    default Receipt refund(String account) {
+      return book(account);
+    }
+
+    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1, thenWait = true))
+    default <T> T find(Class<T> type) {
+      return type.cast(book("unknown"));
+    }
   }
 
   @DistributedWorkflow(name = "order")
@@ -47,6 +58,8 @@ class ReportedOutcomesTest {
     public String run(String account) {
       return switch (account) {
         case "free" -> "paid";
+        case "refund" -> bank.refund(account).id();
+        case "find" -> bank.find(Receipt.class).id();
         case "twice" -> charge("a").id() + charge("b").id();
         case "split" -> String.join("", Workflow.all(List.of("a", "b"), part -> charge(part).id()));
         default -> charge(account).id();
@@ -61,6 +74,7 @@ class ReportedOutcomesTest {
 
   private final Owners owners;
   private final Set<String> repaired = ConcurrentHashMap.newKeySet();
+  private final CompletableFuture<Void> slowBank = new CompletableFuture<>();
   private TestConsole console;
 
   ReportedOutcomesTest(boolean everyNode) {
@@ -68,6 +82,9 @@ class ReportedOutcomesTest {
   }
 
   private Receipt book(String account) {
+    if (account.equals("slow")) {
+      slowBank.join();
+    }
     if (!repaired.contains(account)) {
       throw new IllegalStateException("504");
     }
@@ -89,6 +106,7 @@ class ReportedOutcomesTest {
 
   @AfterEach
   void stopNode() {
+    slowBank.complete(null);
     console.close();
   }
 
@@ -156,6 +174,26 @@ class ReportedOutcomesTest {
     }
   }
 
+  @Test
+  void aBackfillThatTakesSeveralStepsCountsOnlyTheRunsThatItsQueueAccepts() {
+    console.send("PUT", "/queues/small", "{\"running\": 1, \"waiting\": 40}");
+    console.post("/queues/small/pause", null);
+    String body =
+        """
+        {"type": "order", "input": "%s", "cron": "0 3 * * *", "overlap": "ALLOW",
+         "queue": {"name": "small"}}""";
+    console.send("PUT", "/schedules/large", body.formatted("x".repeat(200_000)));
+    console.post("/schedules/large/pause", null);
+
+    TestConsole.Reply reply =
+        console.post(
+            "/schedules/large/backfill",
+            "{\"from\": \"2023-01-01T00:00:00Z\", \"before\": \"2024-01-01T00:00:00Z\"}");
+
+    assertThat(summary(reply)).isEqualTo("40 runs were started");
+    assertThat(reply.json().get("warning").asString()).contains("skipped 325 due times");
+  }
+
   private static String summary(TestConsole.Reply reply) {
     return reply.json().at("/starts/summary").asString();
   }
@@ -204,8 +242,27 @@ class ReportedOutcomesTest {
     assertThat(result("a")).isEqualTo("a");
   }
 
+  @Test
+  void aBatchDoesNotReportARunAsRecoveredThatStillWaitsOrStillAttemptsTheStep() {
+    start("waiting", "x", "NEVER");
+    start("slow", "slow", "NEVER");
+    awaitCalls("waiting", 1);
+    awaitJson("/runs/slow", run -> run.at("/doing/0/kind").asString("").equals("effect"));
+
+    assertThat(counts(batch("FAIL_STEP", "\"ids\": [\"slow\"], \"step\": \"charge\"")))
+        .containsExactly(0, 1, 0, 0);
+    for (String action : List.of("FAIL_STEP", "RETRY_STEP")) {
+      assertThat(counts(batch(action, "\"ids\": [\"waiting\"], \"step\": \"misspelt\"")))
+          .containsExactly(0, 1, 0, 0);
+    }
+  }
+
   private String retry(String selection) {
-    String body = "{\"action\": \"RETRY_STEP\", " + selection + "}";
+    return batch("RETRY_STEP", selection);
+  }
+
+  private String batch(String action, String selection) {
+    String body = "{\"action\": \"" + action + "\", " + selection + "}";
     return "/batches/" + console.post("/batches", body).json().get("batch").asString();
   }
 
@@ -240,6 +297,71 @@ class ReportedOutcomesTest {
   }
 
   @Test
+  void aPreviewKnowsTheResultOfAServiceUnlessItDependsOnTheCall() {
+    start("a", "refund", "NEVER");
+    start("b", "find", "NEVER");
+
+    assertThat(awaitCalls("a", 1).get(0).path("resultType").asString(""))
+        .isEqualTo(Receipt.class.getTypeName());
+    String wrong = "{\"step\": \"refund\", \"result\": {\"id\": \"r\"}}";
+    assertThat(console.post("/runs/a/complete-step?dryRun=true", wrong).body())
+        .contains("missing properties");
+    assertThat(awaitCalls("b", 1).get(0).has("resultType")).isFalse();
+  }
+
+  @Test
+  void aHeldStepThatIsCompletedOrFailedShowsOnlyItsExecutedAttempts() {
+    List<String> retried = List.of("completed-retry", "failed-retry");
+    for (String id : retried) {
+      start(id, "x", "NEVER");
+      awaitCalls(id, 1);
+    }
+    console.client().pauseType("order");
+    repaired.add("x");
+    retried.forEach(id -> console.client().retryStep(id, "charge", "again"));
+    start("completed", "x", "NEVER");
+    start("failed", "x", "NEVER");
+
+    for (String id : List.of("completed", "completed-retry")) {
+      awaitHold(id);
+      complete(id, awaitCalls(id, 1).get(0), "{\"id\": \"r\", \"cents\": 1}", false);
+      assertThat(result(id)).isEqualTo("r");
+    }
+    for (String id : List.of("failed", "failed-retry")) {
+      awaitHold(id);
+      console.post("/runs/" + id + "/fail-step", "{\"step\": \"charge\"}");
+      awaitJson("/runs/" + id, run -> run.get("status").asString().equals("FAILED"));
+    }
+
+    assertThat(bars("completed")).containsExactly("effect 0 done supplied");
+    assertThat(bars("completed-retry"))
+        .containsExactlyInAnyOrder("effect 1 done supplied", "attempt 1 failed");
+    assertThat(bars("failed")).containsExactly("effect 0 failed");
+    assertThat(bars("failed-retry"))
+        .containsExactlyInAnyOrder("effect 1 failed", "attempt 1 failed");
+  }
+
+  private void awaitHold(String id) {
+    awaitJson("/runs/" + id, run -> run.at("/doing/0/kind").asString("").equals("paused"));
+  }
+
+  private List<String> bars(String id) {
+    return console
+        .get("/runs/" + id + "/timeline?find=charge")
+        .json()
+        .get("bars")
+        .valueStream()
+        .map(bar ->
+            bar.get("kind").asString()
+                + " "
+                + bar.get("attempt")
+                + " "
+                + bar.get("state").asString()
+                + (bar.has("supplied") ? " supplied" : ""))
+        .toList();
+  }
+
+  @Test
   void aCallKeepsItsIdentityThroughAttemptsAndItsSuppliedResultIsNoAttempt() {
     start("a", "twice", "NEVER");
     JsonNode first = awaitCalls("a", 1).get(0);
@@ -252,14 +374,7 @@ class ReportedOutcomesTest {
         .isEqualTo(200);
 
     assertThat(awaitCallAfter(retried).get("call")).isNotEqualTo(first.get("call"));
-    assertThat(console.get("/runs/a/timeline?find=charge").json().get("bars").valueStream())
-        .map(bar ->
-            bar.get("kind").asString()
-                + " "
-                + bar.get("attempt")
-                + " "
-                + bar.get("state").asString()
-                + (bar.has("supplied") ? " supplied" : ""))
+    assertThat(bars("a"))
         .containsExactlyInAnyOrder(
             "effect 2 done supplied", "attempt 1 failed", "attempt 2 failed", "effect 1 failed");
   }

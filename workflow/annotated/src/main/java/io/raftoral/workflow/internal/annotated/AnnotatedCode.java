@@ -8,6 +8,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.internal.bytecode.CodeFingerprint;
 import io.raftoral.workflow.internal.bytecode.DeclaredNames;
+import io.raftoral.workflow.internal.payload.Generics;
 import io.raftoral.workflow.internal.spi.Current;
 import io.raftoral.workflow.internal.support.SignalTypes;
 import io.raftoral.workflow.internal.weave.HandlerMethod;
@@ -17,11 +18,13 @@ import io.raftoral.workflow.internal.weave.RunOfFormat;
 import io.raftoral.workflow.internal.weave.Woven;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,8 +41,10 @@ final class AnnotatedCode
   private final WorkflowObject objects;
   private final Method entry;
   private final List<TypedHandler> handlers;
+  private final List<Method> serviceEffects;
 
-  AnnotatedCode(WorkflowClass workflow, WorkflowObject objects) {
+  AnnotatedCode(WorkflowClass workflow, WorkflowObject objects, List<Method> serviceEffects) {
+    this.serviceEffects = serviceEffects;
     this.workflow = workflow;
     this.objects = objects;
     entry = objects.method(workflow.entry());
@@ -122,13 +127,40 @@ final class AnnotatedCode
     Map<Method, String> names = new TreeMap<>(Comparator.comparing(Method::toString));
     for (Class<?> each = workflow.type(); each != null; each = each.getSuperclass()) {
       for (Method method : each.getDeclaredMethods()) {
-        SideEffect effect = method.getAnnotation(SideEffect.class);
-        if (effect != null) {
-          names.put(method, effect.name().isEmpty() ? method.getName() : effect.name());
+        if (method.isAnnotationPresent(SideEffect.class)) {
+          names.put(method, stepName(method));
         }
       }
     }
     return names;
+  }
+
+  private static String stepName(Method effect) {
+    String name = effect.getAnnotation(SideEffect.class).name();
+    return name.isEmpty() ? effect.getName() : name;
+  }
+
+  @Override
+  public @Nullable Type resultType(String step) {
+    List<Type> types =
+        Stream.concat(effects().keySet().stream(), serviceEffects.stream())
+            .filter(effect -> stepName(effect).equals(step))
+            .map(effect -> Generics.bridged(effect).getGenericReturnType())
+            .distinct()
+            .toList();
+    if (types.size() != 1) {
+      return null;
+    }
+    List<Type> variables = new ArrayList<>();
+    Type type =
+        Generics.resolve(
+            workflow.type(),
+            types.getFirst(),
+            unbound -> {
+              variables.add(unbound);
+              return unbound;
+            });
+    return variables.isEmpty() ? type : null;
   }
 
   private Map<String, Type> handlerInputTypes(HandlerMethod.Kind kind) {

@@ -67,16 +67,18 @@ public final class Registration {
     RegistrationLint.checkValues(type, payloads, lint);
     WorkflowObject objects =
         new WorkflowObject(type, woven, dependencies, RegistrationLint.ownedState(type));
-    AnnotatedCode code = new AnnotatedCode(workflow, objects);
+    List<Method> serviceEffects = ServiceCalls.check(type);
+    AnnotatedCode code = new AnnotatedCode(workflow, objects, serviceEffects);
     WorkflowType<Object, Object> plain = workflow.plain(code);
-    checkServices(type, dependencies, lint);
+    checkServices(type, serviceEffects, dependencies, lint);
     return code.withQueries(plain);
   }
 
-  private static void checkServices(Class<?> type, Object[] dependencies, LintPolicy policy) {
+  private static void checkServices(
+      Class<?> type, List<Method> effects, Object[] dependencies, LintPolicy policy) {
     List<String> lostResults = new ArrayList<>();
     List<String> ignoredOptions = new ArrayList<>();
-    for (Method effect : ServiceCalls.check(type)) {
+    for (Method effect : effects) {
       checkResult(effect, lostResults);
       for (Object service : dependencies) {
         if (effect.getDeclaringClass().isInstance(service)) {

@@ -140,13 +140,18 @@ public final class ProtocolSchedules implements Schedules {
 
   @Override
   public void backfill(String id, Instant from, Instant to) {
-    log(backfillWithWarning(id, from, to));
+    log(backfillWithWarning(id, from, to, () -> {}));
   }
 
-  /** Backfills a schedule, and returns the warning for the caller, or an empty string. */
-  public String backfillWithWarning(String id, Instant from, Instant to) {
+  /**
+   * Backfills a schedule, and returns the warning for the caller, or an empty string.
+   *
+   * @param onAccepted runs before the skipped times are read
+   */
+  String backfillWithWarning(String id, Instant from, Instant to, Runnable onAccepted) {
     Optional<String> expired = backfillWarning(id, from);
     change(id, Kind.BACKFILL, from.toEpochMilli(), to.toEpochMilli());
+    onAccepted.run();
     return Stream.of(expired, droppedWarning(id, from.toEpochMilli(), to.toEpochMilli()))
         .flatMap(Optional::stream)
         .collect(Collectors.joining("; "));

@@ -3,6 +3,7 @@ package io.raftoral.workflow.internal.client;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.internal.wire.Schedule;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.StringJoiner;
@@ -18,11 +19,13 @@ import org.jspecify.annotations.Nullable;
  * @param existing the due times that already had a run, or were buffered
  */
 public record ScheduleStarts(int started, int buffered, int existing) {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final int MAX_POLLS = 400;
 
   /**
    * The result of an accepted request.
    *
-   * @param starts null if the schedule could not be read afterwards
+   * @param starts null if the schedule could not be read afterwards, or is still backfilling
    */
   public record Report(@Nullable ScheduleStarts starts, String warning) {}
 
@@ -45,18 +48,22 @@ public record ScheduleStarts(int started, int buffered, int existing) {
   public static Report backfill(
       RaftoralClient client, ProtocolSchedules schedules, String id, Instant from, Instant to) {
     List<Instant> times = schedules.backfillTimes(id, from, to);
-    List<Long> waiting = schedules.progress(id).waiting();
+    Schedule.Progress before = schedules.progress(id);
     List<Long> added =
         times.stream()
-            .filter(time -> !waiting.contains(time.toEpochMilli()))
+            .filter(time -> !before.waiting().contains(time.toEpochMilli()))
             .filter(time -> RunTargets.latestRun(client, id + "@" + time) == null)
             .map(Instant::toEpochMilli)
             .toList();
+    long expected = handled(before) + added.size();
     return report(
         schedules,
         id,
-        () -> schedules.backfillWithWarning(id, from, to),
+        () -> schedules.backfillWithWarning(id, from, to, () -> await(schedules, id, expected)),
         after -> {
+          if (handled(after) < expected) {
+            return null;
+          }
           int buffered = (int) added.stream().filter(after.waiting()::contains).count();
           int dropped = (int) added.stream().filter(after.skips().dropped()::contains).count();
           return new ScheduleStarts(
@@ -64,11 +71,29 @@ public record ScheduleStarts(int started, int buffered, int existing) {
         });
   }
 
+  /** Counts the due times that were started, skipped or buffered. */
+  private static long handled(Schedule.Progress progress) {
+    return progress.started() + progress.skipped() + progress.waiting().size();
+  }
+
+  /** The cluster acknowledges a large backfill after its first part, and continues in steps. */
+  private static void await(ProtocolSchedules schedules, String id, long expected) {
+    try {
+      for (int i = 0; i < MAX_POLLS && handled(schedules.progress(id)) < expected; i++) {
+        Thread.sleep(POLL_INTERVAL);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RaftoralException unreadable) {
+      // The report reads the schedule again, and has no counts if they are incomplete.
+    }
+  }
+
   private static Report report(
       ProtocolSchedules schedules,
       String id,
       Supplier<String> request,
-      Function<Schedule.Progress, ScheduleStarts> count) {
+      Function<Schedule.Progress, @Nullable ScheduleStarts> count) {
     String warning = request.get();
     try {
       return new Report(count.apply(schedules.progress(id)), warning);

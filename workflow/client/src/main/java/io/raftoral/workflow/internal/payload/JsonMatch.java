@@ -39,7 +39,7 @@ public final class JsonMatch {
 
   private static final Pattern NUMBER =
       Pattern.compile("[+-]?\\d{1,200}(\\.\\d{1,200})?([eE][+-]?\\d{1,9})?");
-  private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
+  private static final Pattern DIGIT = Pattern.compile("\\d");
   private static final Pattern UUID =
       Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){4}\\p{XDigit}{8}");
 
@@ -150,8 +150,8 @@ public final class JsonMatch {
       if (bound != null) {
         return order(time.compareTo(bound));
       }
-      // A text field may hold a date in one run, and "none" in another.
-      if (isRange(comparison) || DATE.matcher(text).lookingAt()) {
+      // A text field may hold a date in one run, and "none" in another. But 01.03.2027 means a date.
+      if (isRange(comparison) || DIGIT.matcher(text).lookingAt()) {
         return mismatch(kind.description);
       }
     }

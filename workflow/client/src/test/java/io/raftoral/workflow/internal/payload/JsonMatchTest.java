@@ -113,6 +113,9 @@ class JsonMatchTest {
         "\"2027-03-01T08:30:00Z\" | LESS | \"tomorrow\" | a time with an offset",
         "\"2027-03-01T08:30:00\" | LESS | \"2027-03-01T08:30:00Z\" | without an offset",
         "\"2027-03-01\" | LESS | \"2027-02-30\" | a date",
+        "\"2027-03-01\" | NOT_EQUAL | \"01.03.2027\" | a date",
+        "\"2027-03-01T08:30:00Z\" | NOT_EQUAL | 1803889800 | a time with an offset",
+        "\"PT90S\" | NOT_EQUAL | 90 | a duration",
         "\"PT1M\" | LESS | 90 | a duration"
       })
   void anOperandThatDoesNotFitTheValueNamesTheCause(

@@ -14,7 +14,6 @@ import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Request.CompleteStep.Preview;
 import java.lang.reflect.Type;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,15 +41,8 @@ record ResultPreviews(EngineConfig config, WorkflowTypes types, StateReader read
     if (workflow == null || !(workflow.code() instanceof DeclaredNames declared)) {
       return null;
     }
-    List<Type> found =
-        declared.effects().entrySet().stream()
-            .filter(effect -> effect.getValue().equals(step))
-            .map(effect -> effect.getKey().getGenericReturnType())
-            .distinct()
-            .toList();
-    return found.size() != 1
-        ? null
-        : found.getFirst() == void.class ? Void.class : found.getFirst();
+    Type type = declared.resultType(step);
+    return type == void.class ? Void.class : type;
   }
 
   private @Nullable String problem(Request.CompleteStep request, RunInfo run, Type type) {
