@@ -74,7 +74,7 @@ class ReportedOutcomesTest {
 
   private final Owners owners;
   private final Set<String> repaired = ConcurrentHashMap.newKeySet();
-  private final CompletableFuture<Void> slowBank = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> slowBank = new CompletableFuture<>();
   private TestConsole console;
 
   ReportedOutcomesTest(boolean everyNode) {
@@ -106,7 +106,7 @@ class ReportedOutcomesTest {
 
   @AfterEach
   void stopNode() {
-    slowBank.complete(null);
+    slowBank.complete(true);
     console.close();
   }
 

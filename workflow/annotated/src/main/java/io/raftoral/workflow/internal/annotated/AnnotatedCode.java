@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -136,7 +137,7 @@ final class AnnotatedCode
   }
 
   private static String stepName(Method effect) {
-    String name = effect.getAnnotation(SideEffect.class).name();
+    String name = Objects.requireNonNull(effect.getAnnotation(SideEffect.class)).name();
     return name.isEmpty() ? effect.getName() : name;
   }
 
