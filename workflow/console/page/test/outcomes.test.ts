@@ -214,11 +214,16 @@ task('"Use the form" keeps the input, and refuses JSON that the form cannot hold
 async function openWaitingRun(page: Page, kind: string, calls: () => WaitingCall[]): Promise<void> {
   const doing = [{ branch: '', kind, name: 'charge', attempt: 2, since: new Date().toISOString(), until: null }];
   await amend(page, /runs\/order-42\?/, () => ({ doing }));
-  await page.route(/waiting-calls/, route => route.fulfill({ json: { calls: calls() } }));
+  await page.route(/waiting-calls/, route => {
+    const typeOf = new URL(route.request().url()).searchParams.get('typeOf');
+    return route.fulfill({ json: { calls: calls().map(call => ({ ...call, resultType: call.call === typeOf ? call.resultType : undefined })) } });
+  });
   await page.route(/complete-step/, route => {
     const { at, result } = route.request().postDataJSON() as { at: string; result: unknown };
-    const problem = !calls().some(call => call.at === at) ? 'no such call waits' : typeof result !== 'number' ? 'does not fit long' : null;
-    return route.fulfill(problem === null ? { json: { done: true, command: 'raftoral workflow complete-step', at } } : refusal(problem));
+    const found = calls().find(call => call.at === at);
+    const checkedAs = found?.resultType;
+    const problem = found === undefined ? 'no such call waits' : checkedAs !== undefined && typeof result !== 'number' ? 'does not fit long' : null;
+    return route.fulfill(problem === null ? { json: { done: true, command: 'raftoral workflow complete-step', at, checkedAs } } : refusal(problem));
   });
   await page.goto(double.url + '#/run/order-42');
 }
@@ -235,11 +240,20 @@ task('The chosen call is completed with the exact value, although it has made an
   await inView(page, 'does not fit long');
   await page.getByLabel('Value, as JSON').fill('9007199254740993');
   await page.getByText('raftoral workflow complete-step').waitFor();
+  assert.equal(await page.getByRole('dialog').getByText('unknown').count(), 0);
   at = '1.1.9';
   const sent = page.waitForRequest(/complete-step\?dryRun=false/);
   await button(page, 'Complete the step').click();
   assert.equal((await sent).postData(), '{"step":"charge","at":"1.1.9","result":9007199254740993}');
   await inView(page, 'The step is completed');
+});
+
+task('A value that an older node cannot check is shown as unknown', async page => {
+  await openWaitingRun(page, 'retry', () => [{ step: 'charge', call: '0', at: '1' }]);
+  await button(page, 'Complete step…').click();
+  await page.getByLabel('Value, as JSON').fill('"seven"');
+  await inView(page, "The result's type is unknown");
+  await inView(page, 'It is unknown whether the value fits');
 });
 
 task('A result never reaches a later call of the step', async page => {

@@ -19,8 +19,8 @@ const REFRESH_MS = 5_000;
 export function CompleteStepDialog({ run, onClose }: { run: Run; onClose: () => void }): JSX.Element {
   const steps = waitingSteps(run);
   const [step, setStep] = useState(steps[0] ?? '');
-  const list = async (signal?: AbortSignal): Promise<WaitingCall[]> =>
-    (await get<{ calls: WaitingCall[] }>(['runs', run.workflow, 'waiting-calls'], {}, signal)).calls.filter(one => one.step === step);
+  const list = async (signal?: AbortSignal, typeOf?: string): Promise<WaitingCall[]> =>
+    (await get<{ calls: WaitingCall[] }>(['runs', run.workflow, 'waiting-calls'], { typeOf }, signal)).calls.filter(one => one.step === step);
   const waiting = usePolling('calls ' + step, list, REFRESH_MS);
   const calls = waiting.data ?? [];
   const [call, setCall] = useState<WaitingCall | null>(null);
@@ -28,7 +28,8 @@ export function CompleteStepDialog({ run, onClose }: { run: Run; onClose: () => 
   const sent = useRef(new Map<WaitingCall, string>());
   const [result, setResult] = useState(initialEdit(null, true));
   const meant = useExpectedRun();
-  const type = call?.resultType;
+  const type = useResultType(call, list);
+  const [isUnchecked, setUnchecked] = useState(false);
   if (call === null && calls.length === 1) {
     setCall(calls[0]!);
   }
@@ -51,7 +52,13 @@ export function CompleteStepDialog({ run, onClose }: { run: Run; onClose: () => 
       form={JSON.stringify([call?.call, result.json])}
       missing={call === null ? (calls.length > 0 ? 'Choose a call' : 'No call waits yet') : isEmpty ? 'Enter the result' : result.problem}
       send={complete}
-      outcome={<ProblemNotice problem={waiting.problem} />}
+      onPlan={plan => setUnchecked(plan.checkedAs === undefined)}
+      outcome={
+        <>
+          <ProblemNotice problem={waiting.problem} />
+          {isUnchecked && <p class="muted">It is unknown whether the value fits: the run's node checks it only when you confirm.</p>}
+        </>
+      }
       onDone={done => {
         announce('The step is completed' + (done.warning === undefined ? '' : '. Warning: ' + done.warning));
         onClose();
@@ -85,7 +92,7 @@ export function CompleteStepDialog({ run, onClose }: { run: Run; onClose: () => 
       )}
       <p>
         {type === undefined ? (
-          'Give every property of the result, or leave it empty if the step returns nothing. The run checks it when you confirm.'
+          "The result's type is unknown. Give every property of the result, or leave it empty if the step returns nothing."
         ) : type === 'void' ? (
           'The step returns nothing, so leave the value empty.'
         ) : (
@@ -97,6 +104,20 @@ export function CompleteStepDialog({ run, onClose }: { run: Run; onClose: () => 
       <ValueEditor schema={null} optional value={result} onChange={setResult} />
     </ActionDialog>
   );
+}
+
+/** Asks for a call's result type until it is known, and no longer, because asking wakes the run. */
+function useResultType(call: WaitingCall | null, list: (signal: AbortSignal, typeOf: string) => Promise<WaitingCall[]>): string | undefined {
+  const [types, setTypes] = useState<Record<string, string | undefined>>({});
+  const ask = async (signal: AbortSignal): Promise<null> => {
+    if (call !== null && types[call.call] === undefined) {
+      const type = (await list(signal, call.call)).find(one => one.call === call.call)?.resultType;
+      setTypes(known => ({ ...known, [call.call]: type ?? known[call.call] }));
+    }
+    return null;
+  };
+  usePolling('type ' + call?.call, ask, REFRESH_MS);
+  return call === null ? undefined : types[call.call];
 }
 
 function describe({ at, input, key }: WaitingCall): string {

@@ -70,7 +70,8 @@ final class ActionRoutes {
         Route.post("/runs/{id}/complete-step", this::completeStep).with("run"),
         Route.get(
                 "/runs/{id}/waiting-calls",
-                call -> Json.ok(WaitingCall.of(client, call.path("id"))))
+                call -> Json.ok(WaitingCall.of(client, call.path("id"), call.text("typeOf"))),
+                "typeOf")
             .requiring(Permission.OPERATE),
         Route.post("/runs/{id}/restart", this::restart).with("run"),
         Route.post("/runs/{id}", this::delete).withMethod("DELETE").with("run"),
@@ -293,6 +294,7 @@ final class ActionRoutes {
       boolean done,
       String command,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String at,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String checkedAs,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning) {}
 
   private HttpAnswer completeStep(Call call) {
@@ -302,15 +304,16 @@ final class ActionRoutes {
     String result = call.value("/result");
     String at = Objects.requireNonNullElse(completion.at(), "");
     String warning = "";
+    String checkedAs = "";
     if (call.dryRun()) {
       at = RunTargets.findWaitingCall(client, id, step, at);
-      var _ = RunTargets.previewResult(client, id, step, result);
+      checkedAs = RunTargets.previewResult(client, id, step, at, result);
     } else {
       warning = clientFor(call).completeStepJson(id, step, at, result, call.idempotencyKey());
     }
     Shell shell = command("workflow complete-step", call).json("result", result);
     String command = (at.isEmpty() ? shell : shell.option("at", at)).about(id, step);
-    return Json.ok(new CompletionView(!call.dryRun(), command, at, warning));
+    return Json.ok(new CompletionView(!call.dryRun(), command, at, checkedAs, warning));
   }
 
   private record Restart(@Nullable Long position, @Nullable Boolean dropSignals) {}

@@ -3,6 +3,7 @@ package io.raftoral.console;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.internal.client.RunTargets;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A call of a step that an operator can complete.
@@ -28,7 +30,12 @@ record WaitingCall(
 
   private record Attempt(long position, String key, String input) {}
 
-  static All of(RaftoralClient client, String id) {
+  /**
+   * Lists a run's calls.
+   *
+   * @param typeOf the one call to ask for its result type, because asking wakes the run
+   */
+  static All of(RaftoralClient client, String id, @Nullable String typeOf) {
     RunDescription run = client.describe(id);
     List<RunActivity> waiting =
         run.activities().stream()
@@ -47,19 +54,29 @@ record WaitingCall(
         }
       });
     }
-    Map<String, String> types = new HashMap<>();
     List<WaitingCall> calls = new ArrayList<>();
     for (RunActivity activity : waiting) {
-      String type =
-          types.computeIfAbsent(
-              activity.name(), step -> RunTargets.previewResult(client, id, step, null));
-      calls.add(of(activity, attempts.getOrDefault(activity.branch(), List.of()), type));
+      WaitingCall call = of(activity, attempts.getOrDefault(activity.branch(), List.of()));
+      calls.add(call.call().equals(typeOf) ? call.withResultType(client, id) : call);
     }
     return new All(calls);
   }
 
+  private WaitingCall withResultType(RaftoralClient client, String id) {
+    try {
+      String type = RunTargets.previewResult(client, id, step, at, null);
+      return new WaitingCall(step, call, at, key, input, type);
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.BAD_REQUEST) {
+        throw refused;
+      }
+      // The call has stopped waiting, or the run is blocked.
+      return this;
+    }
+  }
+
   /** The call's attempts end its branch's list, and the attempt before them identifies it. */
-  private static WaitingCall of(RunActivity activity, List<Attempt> ofBranch, String resultType) {
+  private static WaitingCall of(RunActivity activity, List<Attempt> ofBranch) {
     int previous = Math.max(0, ofBranch.size() - Math.max(1, activity.attempt()));
     Attempt first =
         previous + 1 < ofBranch.size() ? ofBranch.get(previous + 1) : new Attempt(0, "", "");
@@ -69,6 +86,6 @@ record WaitingCall(
         activity.branch() + ofBranch.getLast().position(),
         first.key(),
         first.input(),
-        resultType);
+        "");
   }
 }

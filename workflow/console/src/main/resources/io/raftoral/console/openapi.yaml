@@ -650,6 +650,8 @@ paths:
       tags: [actions]
       operationId: listWaitingCalls
       summary: List up to 100 calls that `complete-step` can complete
+      parameters:
+        - {name: typeOf, in: query, schema: {type: string}, description: "The `call` whose `resultType` to include. Asking for it wakes a sleeping run"}
       responses:
         "200":
           description: The calls that wait for a retry, or are held by a pause
@@ -668,7 +670,7 @@ paths:
       tags: [actions]
       operationId: completeStep
       summary: Supply the result of a side effect or task that waits for a retry
-      description: The step's code does not run again, so a `transactions.once` in it writes no rows. A dry run finds the call, and checks the result if `waiting-calls` shows its type.
+      description: The step's code does not run again, so a `transactions.once` in it writes no rows. A dry run finds the call, and has the run check the result.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
@@ -2176,7 +2178,7 @@ components:
         at: {type: string, description: "For `complete-step`. It changes with each attempt"}
         key: {type: string, description: "The operation key; absent before the first attempt"}
         input: {type: string, description: "The start of the recorded input"}
-        resultType: {type: string, description: "The Java type or `void`, if a `@SideEffect` method declares it"}
+        resultType: {type: string, description: "The Java type or `void`, for the call in `typeOf`. Absent if the run is blocked, or its owner runs 0.10.0"}
 
     StepCompleted:
       type: object
@@ -2185,6 +2187,7 @@ components:
         done: {type: boolean}
         command: {type: string}
         at: {type: string, description: "The position that the request gave, or that a dry run has found"}
+        checkedAs: {type: string, description: "The type that a dry run's result fits. If absent, the result was not checked, because the run's owner runs 0.10.0"}
         warning: {type: string, description: "Present if an earlier attempt may have taken effect too"}
 
     Answered:

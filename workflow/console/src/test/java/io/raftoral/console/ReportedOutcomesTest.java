@@ -3,10 +3,16 @@ package io.raftoral.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -72,6 +78,11 @@ class ReportedOutcomesTest {
     }
   }
 
+  private static final TaskType<String, Receipt> CHARGE =
+      TaskType.of("charge", String.class, Receipt.class)
+          .withTimeout(Duration.ofMinutes(1))
+          .withRetry(RetryPolicy.exponential(2, Duration.ofHours(1)));
+
   private final Owners owners;
   private final Set<String> repaired = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Boolean> slowBank = new CompletableFuture<>();
@@ -91,6 +102,29 @@ class ReportedOutcomesTest {
     return new Receipt(account, 1);
   }
 
+  private String plain(WorkflowContext context, String kind) {
+    return switch (kind) {
+      case "task" -> context.task(CHARGE, kind).call().id();
+      case "mixed" ->
+          String.join(
+              "",
+              context.all(
+                  List.of(
+                      () -> charge(context, Receipt.class).id(),
+                      () -> charge(context, String.class))));
+      default -> charge(context, Receipt.class).id();
+    };
+  }
+
+  private <T> T charge(WorkflowContext context, Class<T> type) {
+    return context
+        .sideEffect("charge", type, _ -> type.cast(book("unknown")))
+        .withTimeout(Duration.ofMinutes(1))
+        .withRetry(RetryPolicy.NONE)
+        .thenWait()
+        .call();
+  }
+
   @BeforeEach
   void startNode(@TempDir Path data) {
     RaftoralNode node =
@@ -100,6 +134,7 @@ class ReportedOutcomesTest {
             .dataDir(data)
             .owners(owners)
             .register(Order.class, (Bank) this::book)
+            .register(WorkflowType.of("plain", 1, String.class, String.class, this::plain))
             .start();
     console = TestConsole.beside(node, node.client());
   }
@@ -276,10 +311,39 @@ class ReportedOutcomesTest {
 
   @Test
   void aPreviewRefusesTheResultsThatTheRunWouldRefuse() {
-    start("a", "a", "NEVER");
-    JsonNode call = awaitCalls("a", 1).get(0);
-    assertThat(call.get("resultType").asString()).isEqualTo(Receipt.class.getTypeName());
+    try (Worker _ =
+        console.client().worker().handle(CHARGE, (account, _) -> book(account)).start()) {
+      for (String id : startEachKindOfStep()) {
+        assertPreviews(id, awaitCalls(id, 1).get(0));
+      }
+    }
+  }
 
+  @Test
+  void aPreviewChecksAStepThatAPauseHolds() {
+    console.client().pauseType("order");
+    console.client().pauseType("plain");
+    for (String id : startEachKindOfStep()) {
+      awaitHold(id);
+      assertPreviews(id, awaitCalls(id, 1).get(0));
+    }
+  }
+
+  private List<String> startEachKindOfStep() {
+    start("method", "x", "NEVER");
+    startPlain("effect");
+    startPlain("task");
+    return List.of("method", "effect", "task");
+  }
+
+  private void startPlain(String kind) {
+    String body = "{\"type\": \"plain\", \"id\": \"%s\", \"input\": \"%s\"}".formatted(kind, kind);
+    console.post("/runs", body);
+  }
+
+  private void assertPreviews(String id, JsonNode call) {
+    List<HistoryEntry> before = console.client().history(id, "").entries();
+    assertThat(resultType(id, call)).isEqualTo(Receipt.class.getTypeName());
     for (String wrong :
         List.of(
             "null",
@@ -287,26 +351,41 @@ class ReportedOutcomesTest {
             "{\"id\": \"r\"}",
             "{\"id\": \"r\", \"cents\": \"many\"}",
             "{\"id\": \"r\", \"cents\": 1, \"tip\": 1}")) {
-      TestConsole.Reply preview = complete("a", call, wrong, true);
+      TestConsole.Reply preview = complete(id, call, wrong, true);
       assertThat(preview.status()).as(wrong).isEqualTo(400);
-      assertThat(complete("a", call, wrong, false).json().get("detail").asString())
+      assertThat(complete(id, call, wrong, false).json().get("detail").asString())
           .endsWith(preview.json().get("detail").asString());
     }
-    assertThat(complete("a", call, "{\"id\": \"r\", \"cents\": 1}", true).status()).isEqualTo(200);
-    assertThat(awaitCalls("a", 1).get(0)).isEqualTo(call);
+    JsonNode valid = complete(id, call, "{\"id\": \"previewed\", \"cents\": 1}", true).json();
+    assertThat(valid.get("checkedAs").asString()).isEqualTo(Receipt.class.getTypeName());
+    assertThat(awaitCalls(id, 1).get(0)).isEqualTo(call);
+    assertThat(console.client().history(id, "").entries()).isEqualTo(before);
+    assertThat(console.client().describe(id).actions())
+        .noneMatch(action -> action.kind().equals("complete-step"));
+
+    complete(id, call, "{\"id\": \"confirmed\", \"cents\": 1}", false);
+    assertThat(result(id)).isEqualTo("confirmed");
+  }
+
+  private String resultType(String id, JsonNode call) {
+    return String.join(
+        ", ",
+        console
+            .get("/runs/" + id + "/waiting-calls?typeOf=" + call.get("call").asString())
+            .json()
+            .findValuesAsString("resultType"));
   }
 
   @Test
-  void aPreviewKnowsTheResultOfAServiceUnlessItDependsOnTheCall() {
-    start("a", "refund", "NEVER");
-    start("b", "find", "NEVER");
-
-    assertThat(awaitCalls("a", 1).get(0).path("resultType").asString(""))
-        .isEqualTo(Receipt.class.getTypeName());
-    String wrong = "{\"step\": \"refund\", \"result\": {\"id\": \"r\"}}";
-    assertThat(console.post("/runs/a/complete-step?dryRun=true", wrong).body())
-        .contains("missing properties");
-    assertThat(awaitCalls("b", 1).get(0).has("resultType")).isFalse();
+  void eachCallHasItsOwnResultType() {
+    for (String service : List.of("refund", "find")) {
+      start(service, service, "NEVER");
+      assertThat(resultType(service, awaitCalls(service, 1).get(0)))
+          .isEqualTo(Receipt.class.getTypeName());
+    }
+    startPlain("mixed");
+    assertThat(awaitCalls("mixed", 2).valueStream().map(call -> resultType("mixed", call)))
+        .containsExactly(Receipt.class.getTypeName(), String.class.getTypeName());
   }
 
   @Test

@@ -8,7 +8,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.internal.bytecode.CodeFingerprint;
 import io.raftoral.workflow.internal.bytecode.DeclaredNames;
-import io.raftoral.workflow.internal.payload.Generics;
 import io.raftoral.workflow.internal.spi.Current;
 import io.raftoral.workflow.internal.support.SignalTypes;
 import io.raftoral.workflow.internal.weave.HandlerMethod;
@@ -18,14 +17,11 @@ import io.raftoral.workflow.internal.weave.RunOfFormat;
 import io.raftoral.workflow.internal.weave.Woven;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,10 +38,8 @@ final class AnnotatedCode
   private final WorkflowObject objects;
   private final Method entry;
   private final List<TypedHandler> handlers;
-  private final List<Method> serviceEffects;
 
-  AnnotatedCode(WorkflowClass workflow, WorkflowObject objects, List<Method> serviceEffects) {
-    this.serviceEffects = serviceEffects;
+  AnnotatedCode(WorkflowClass workflow, WorkflowObject objects) {
     this.workflow = workflow;
     this.objects = objects;
     entry = objects.method(workflow.entry());
@@ -128,40 +122,13 @@ final class AnnotatedCode
     Map<Method, String> names = new TreeMap<>(Comparator.comparing(Method::toString));
     for (Class<?> each = workflow.type(); each != null; each = each.getSuperclass()) {
       for (Method method : each.getDeclaredMethods()) {
-        if (method.isAnnotationPresent(SideEffect.class)) {
-          names.put(method, stepName(method));
+        SideEffect effect = method.getAnnotation(SideEffect.class);
+        if (effect != null) {
+          names.put(method, effect.name().isEmpty() ? method.getName() : effect.name());
         }
       }
     }
     return names;
-  }
-
-  private static String stepName(Method effect) {
-    String name = Objects.requireNonNull(effect.getAnnotation(SideEffect.class)).name();
-    return name.isEmpty() ? effect.getName() : name;
-  }
-
-  @Override
-  public @Nullable Type resultType(String step) {
-    List<Type> types =
-        Stream.concat(effects().keySet().stream(), serviceEffects.stream())
-            .filter(effect -> stepName(effect).equals(step))
-            .map(effect -> Generics.bridged(effect).getGenericReturnType())
-            .distinct()
-            .toList();
-    if (types.size() != 1) {
-      return null;
-    }
-    List<Type> variables = new ArrayList<>();
-    Type type =
-        Generics.resolve(
-            workflow.type(),
-            types.getFirst(),
-            unbound -> {
-              variables.add(unbound);
-              return unbound;
-            });
-    return variables.isEmpty() ? type : null;
   }
 
   private Map<String, Type> handlerInputTypes(HandlerMethod.Kind kind) {

@@ -67,18 +67,16 @@ public final class Registration {
     RegistrationLint.checkValues(type, payloads, lint);
     WorkflowObject objects =
         new WorkflowObject(type, woven, dependencies, RegistrationLint.ownedState(type));
-    List<Method> serviceEffects = ServiceCalls.check(type);
-    AnnotatedCode code = new AnnotatedCode(workflow, objects, serviceEffects);
+    AnnotatedCode code = new AnnotatedCode(workflow, objects);
     WorkflowType<Object, Object> plain = workflow.plain(code);
-    checkServices(type, serviceEffects, dependencies, lint);
+    checkServices(type, dependencies, lint);
     return code.withQueries(plain);
   }
 
-  private static void checkServices(
-      Class<?> type, List<Method> effects, Object[] dependencies, LintPolicy policy) {
+  private static void checkServices(Class<?> type, Object[] dependencies, LintPolicy policy) {
     List<String> lostResults = new ArrayList<>();
     List<String> ignoredOptions = new ArrayList<>();
-    for (Method effect : effects) {
+    for (Method effect : ServiceCalls.check(type)) {
       checkResult(effect, lostResults);
       for (Object service : dependencies) {
         if (effect.getDeclaringClass().isInstance(service)) {

@@ -640,34 +640,6 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
                 expected(Answer.Answered.class, answer).json()));
   }
 
-  String previewResult(String id, String step, @Nullable String json) {
-    var request =
-        new Request.CompleteStep(
-            id,
-            Request.CompleteStep.PREVIEW_ID,
-            step,
-            Request.Command.ANY_RUN,
-            "",
-            bytes(Objects.requireNonNullElse(json, "null")),
-            callerIdentity);
-    Object response;
-    try {
-      response =
-          PAYLOADS.decode("the response", Object.class, ask(request, Answer.Answered.class).json());
-    } catch (RefusedException refused) {
-      if (refused.code() != RefusedException.Code.BAD_REQUEST) {
-        throw refused;
-      }
-      // A node of 0.10.0 looks the call up instead.
-      return "";
-    }
-    Map<?, ?> preview = (Map<?, ?>) Objects.requireNonNull(response);
-    if (json != null && preview.get("problem") instanceof String problem) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, problem);
-    }
-    return preview.get("resultType") instanceof String type ? type : "";
-  }
-
   void endBackoff(String id, String step, boolean fail, String requestId) {
     sendCommand(
         new Request.DecideStep(

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.wire.Request;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
@@ -127,14 +128,28 @@ public final class RunTargets {
   }
 
   /**
-   * Checks a result without completing the step, and returns the step's result type: {@code void},
-   * or empty if only the run's code knows it.
+   * Has a waiting call check a result, without completing it.
    *
    * @param json null to check nothing
+   * @return the call's result type or {@code void}; empty if the node cannot check results
    */
   public static String previewResult(
-      RaftoralClient client, String id, String step, @Nullable String json) {
-    return client instanceof ProtocolClient protocol ? protocol.previewResult(id, step, json) : "";
+      RaftoralClient client, String id, String step, String at, @Nullable String json) {
+    if (!(client instanceof ProtocolClient protocol)) {
+      return "";
+    }
+    Request.CompleteStep.Response preview =
+        protocol.sendCompletion(
+            id,
+            step,
+            Request.Command.ANY_RUN,
+            at,
+            Objects.requireNonNullElse(json, "null"),
+            Request.CompleteStep.PREVIEW_ID);
+    if (json != null && preview.problem() != null) {
+      throw new RefusedException(RefusedException.Code.BAD_REQUEST, preview.problem());
+    }
+    return Objects.requireNonNullElse(preview.resultType(), "");
   }
 
   /** Returns the position of the call that {@code completeStep} would complete. */

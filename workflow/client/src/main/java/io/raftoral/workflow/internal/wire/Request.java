@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.wire;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
@@ -544,17 +545,33 @@ public sealed interface Request {
      * The call that a request has found or completed.
      *
      * @param inDoubt whether an earlier attempt of a completed call may still take effect
+     * @param resultType the type against which a preview has checked the value, or {@code void};
+     *     null if nothing was checked
+     * @param problem why the previewed value does not fit that type; null if it does
      */
-    public record Response(boolean completed, long run, String at, boolean inDoubt) {}
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    public record Response(
+        boolean completed,
+        long run,
+        String at,
+        boolean inDoubt,
+        @Nullable String resultType,
+        @Nullable String problem) {
+      public Response(boolean completed, long run, String at, boolean inDoubt) {
+        this(completed, run, at, inDoubt, null, null);
+      }
+    }
 
-    /** The request ID of a lookup that asks for a {@link Preview}. */
+    /** The request ID of a {@linkplain #isPreview preview}. */
     public static final String PREVIEW_ID = "#raftoral.preview";
-
-    /** The step's result type, and why the value does not fit it; null if unknown or none. */
-    public record Preview(@Nullable String resultType, @Nullable String problem) {}
 
     public boolean isLookup() {
       return run == ANY_RUN || at.isEmpty();
+    }
+
+    /** Whether this lookup also checks the value. A node of 0.10.0 only looks the call up. */
+    public boolean isPreview() {
+      return isLookup() && requestId.equals(PREVIEW_ID);
     }
 
     /** Returns the warning about a step that was completed while in doubt. */

@@ -14,6 +14,10 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.client.Deadline;
+import io.raftoral.workflow.internal.client.ProtocolClient;
+import io.raftoral.workflow.internal.client.Requester;
+import io.raftoral.workflow.internal.client.RunTargets;
 import io.raftoral.workflow.internal.engine.RacingCluster.Rules;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
@@ -96,6 +100,61 @@ class CompleteStepTest {
     assertThat(cluster.racing.run().actions())
         .map(action -> action.by() + " " + action.kind() + " " + action.about())
         .containsExactly("ann complete-step charge");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"THREADS, false", "THREADS, true", "EDITION_3, false", "EDITION_3, true"})
+  void aSleepingRunChecksAPreviewAndSleepsAgain(Rules rules, boolean isHeld) {
+    cluster.racing = new RacingCluster(rules.type(this::order));
+    if (isHeld) {
+      cluster.client.pauseType("w");
+    }
+    cluster.racing.start().finish();
+    awaitSleep();
+    List<HistoryEntry> before = history();
+    long attempts = calls().count();
+
+    assertThat(preview("\"previewed\"")).isEqualTo("java.lang.String");
+    awaitSleep();
+    assertThatThrownBy(() -> preview("null")).hasMessageContaining("needs a result of type");
+    awaitSleep();
+
+    assertThat(history()).isEqualTo(before);
+    assertThat(calls().count()).isEqualTo(attempts);
+    var _ = cluster.client.completeStep("w", "charge", "confirmed");
+    if (isHeld) {
+      cluster.client.resumeType("w");
+    }
+    cluster.racing.finish();
+    cluster.racing.assertResult("confirmed");
+  }
+
+  private void awaitSleep() {
+    cluster.racing.nodes.advance(90_000);
+    assertThat(cluster.racing.nodes.engine(1).status().asleepRuns()).isOne();
+  }
+
+  private String preview(String json) {
+    return RunTargets.previewResult(cluster.client, "w", "charge", "", json);
+  }
+
+  @Test
+  void aPreviewIsALookupForAnOlderNodeWhoseResponseNamesNoType() {
+    Requester older =
+        new Requester() {
+          @Override
+          public Answer ask(Request request, Deadline deadline) {
+            assertThat(((Request.CompleteStep) request).run()).isEqualTo(Request.Command.ANY_RUN);
+            return new Answer.Answered(
+                "{\"completed\":false,\"run\":7,\"at\":\"1\",\"inDoubt\":false}".getBytes(UTF_8));
+          }
+
+          @Override
+          public void close() {}
+        };
+    try (var client = new ProtocolClient(older, MINUTE, List.of(), null)) {
+      assertThat(RunTargets.previewResult(client, "w", "charge", "1", "7")).isEmpty();
+    }
   }
 
   @Test

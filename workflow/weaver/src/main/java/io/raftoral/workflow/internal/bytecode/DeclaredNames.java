@@ -3,7 +3,6 @@ package io.raftoral.workflow.internal.bytecode;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Exposes the handlers, replicated fields and side effects that an annotated workflow class
@@ -21,10 +20,4 @@ public interface DeclaredNames {
 
   /** The name of each side effect method. */
   Map<Method, String> effects();
-
-  /**
-   * The result type of a step of the class or of one of its services; null if no method declares
-   * the step, or if the type depends on the call.
-   */
-  @Nullable Type resultType(String step);
 }

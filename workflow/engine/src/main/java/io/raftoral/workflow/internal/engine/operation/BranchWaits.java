@@ -94,6 +94,7 @@ public final class BranchWaits {
       String effect,
       Operation.FailedAttempts failedAttempts,
       long deadlineMs,
+      String resultType,
       UnaryOperator<SuppliedResult> toResult) {
     Branch branch = context.branch();
     String journal = context.info().cooperative() ? "" : branch.path().label();
@@ -116,7 +117,7 @@ public final class BranchWaits {
                 context
                     .services()
                     .resultOffers()
-                    .poll(context.info().run(), branch.path(), effect, position, toResult);
+                    .poll(context.info().run(), branch.path(), effect, position, resultType, toResult);
             return supplied == null
                 ? super.poll()
                 : new Outcome.TimerFired(

@@ -227,6 +227,7 @@ final class EffectRetries<T extends @Nullable Object> {
                 options.name(),
                 failing,
                 handling.awaitsOperator() ? BranchWaits.NO_TIMER : dueMs,
+                failed.codec.typeName(),
                 offered -> {
                   failed.codec.checkSupplied(offered.getValue().toByteArray());
                   return offered.toBuilder()

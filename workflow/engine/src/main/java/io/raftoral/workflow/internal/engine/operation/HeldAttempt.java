@@ -44,6 +44,7 @@ record HeldAttempt<T extends @Nullable Object>(
                 branch.path(),
                 options.name(),
                 attempt.position - 1,
+                attempt.codec.typeName(),
                 offered -> {
                   attempt.codec.checkSupplied(offered.getValue().toByteArray());
                   return offered;

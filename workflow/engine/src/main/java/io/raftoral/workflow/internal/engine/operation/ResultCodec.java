@@ -115,6 +115,11 @@ final class ResultCodec<T extends @Nullable Object> {
     }
   }
 
+  /** The result's type, as shown to an operator who supplies it. */
+  String typeName() {
+    return type == Void.class ? "void" : type.getTypeName();
+  }
+
   /** Remembers the value that was decoded from a result that is about to be recorded. */
   void setVerified(Result result, @Nullable Object value) {
     verifiedValue = value;

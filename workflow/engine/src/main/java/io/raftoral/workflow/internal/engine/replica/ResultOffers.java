@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only that thread knows the step's result type, and only it decides how the wait ends. So an
  * offer is not stored: the thread records it as the end of the wait, and the request is
  * acknowledged when that entry is applied. An offer that loses against the timer, a cancellation or
- * a failover leaves no trace. Thread-safe.
+ * a failover leaves no trace. So does a preview, which the thread only checks. Thread-safe.
  */
 public final class ResultOffers {
   /** Each offer holds at most one inline payload. Concurrent additions may exceed the limit. */
@@ -42,23 +42,32 @@ public final class ResultOffers {
     private final BranchPath branch;
     private final long position;
     private final SuppliedResult result;
+    private final boolean isPreview;
     private final CompletableFuture<Optional<SuppliedResult>> end = new CompletableFuture<>();
     private volatile boolean isTaken;
+    private volatile @Nullable String resultType;
 
-    public Offer(long run, BranchPath branch, long position, SuppliedResult result) {
+    public Offer(
+        long run, BranchPath branch, long position, SuppliedResult result, boolean isPreview) {
       this.run = run;
       this.branch = branch;
       this.position = position;
       this.result = result;
+      this.isPreview = isPreview;
     }
 
     /**
-     * Completes with the recorded result once it is applied. It is empty if the caller has to read
-     * the journal again, and fails with {@link PayloadException} if the value does not fit the
-     * step.
+     * Completes with the recorded result once it is applied, or with a preview's result once it is
+     * checked. It is empty if the caller has to read the journal again, and fails with {@link
+     * PayloadException} if the value does not fit the step.
      */
     public CompletableFuture<Optional<SuppliedResult>> end() {
       return end;
+    }
+
+    /** The name of the step's result type; null until the thread has seen the offer. */
+    public @Nullable String resultType() {
+      return resultType;
     }
 
     private boolean isFor(long run, BranchPath branch, String effect, long sincePosition) {
@@ -78,7 +87,7 @@ public final class ResultOffers {
     if (offers.size() >= MAX_OFFERS) {
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
-          MAX_OFFERS + " other steps are being completed on this node; try again later");
+          MAX_OFFERS + " other steps are being completed or previewed on this node; try again later");
     }
     offers.add(offer);
     EngineRuntime.Cancellable expiry =
@@ -96,7 +105,8 @@ public final class ResultOffers {
   }
 
   /**
-   * Returns the oldest valid offer for a branch's wait, or null. Called on the branch's thread.
+   * Returns the oldest valid offer for a branch's wait, or null. Answers previews, and never
+   * returns one. Called on the branch's thread.
    *
    * @param sincePosition the journal's position when the wait began
    * @param check returns the form to record, or throws {@link PayloadException}
@@ -106,13 +116,18 @@ public final class ResultOffers {
       BranchPath branch,
       String effect,
       long sincePosition,
+      String resultType,
       UnaryOperator<SuppliedResult> check) {
     for (Offer offer : offers) {
       if (offer.isFor(run, branch, effect, sincePosition)) {
+        offer.resultType = resultType;
         try {
           SuppliedResult checked = check.apply(offer.result);
-          offer.isTaken = true;
-          return checked;
+          if (!offer.isPreview) {
+            offer.isTaken = true;
+            return checked;
+          }
+          offer.end.complete(Optional.of(checked));
         } catch (PayloadException wrongType) {
           offer.end.completeExceptionally(wrongType);
         }

@@ -54,7 +54,6 @@ public final class EngineRequests {
   private final EngineConfig config;
   private final StateReader reader;
   private final Commands commands;
-  private final ResultPreviews previews;
   private final ClusterCapabilities capabilities;
   private final LongAdder refusedStarts = new LongAdder();
 
@@ -171,7 +170,6 @@ public final class EngineRequests {
     this.reader = reader;
     this.capabilities = capabilities;
     commands = new Commands(config, types, capabilities, reader, clock);
-    previews = new ResultPreviews(config, types, reader);
   }
 
   /** Supplies the components that need the group. Requests are accepted from then on. */
@@ -232,10 +230,6 @@ public final class EngineRequests {
     }
     if (!isResponsible && !(isAnnouncement && currentProposer.isUpgrader())) {
       throw noLeader(request);
-    }
-    if (request instanceof Request.CompleteStep step
-        && step.requestId().equals(Request.CompleteStep.PREVIEW_ID)) {
-      return caughtUp ? CompletableFuture.completedFuture(previews.answer(step)) : null;
     }
     RunInfo existingRun = runFoundBy(request);
     boolean dependsOnLocalState =

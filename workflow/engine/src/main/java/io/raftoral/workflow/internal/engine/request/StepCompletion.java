@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes one attempt of a request that completes a step, on the run's owner. It finds the waiting
- * call, and {@linkplain ResultOffers offers} the result to the thread that waits there.
+ * call, and {@linkplain ResultOffers offers} the result to the thread that waits there. A preview
+ * takes the same path, so it refuses what the completion would refuse.
  */
 record StepCompletion(
     EngineConfig config,
@@ -69,7 +70,8 @@ record StepCompletion(
     if (head.status().ended()) {
       throw RequestErrors.runEnded(id);
     }
-    if (!request.isLookup() && isPaused(run.type())) {
+    boolean asksThread = !request.isLookup() || request.isPreview();
+    if (asksThread && isPaused(run.type())) {
       // The activities do not show the hold while the run replays, or records this very request.
       waiting.steps().branchAt(request.at()).ifPresent(at -> waiting.addHeld(at, request.step()));
     }
@@ -77,7 +79,7 @@ record StepCompletion(
     if (call.isHeld()) {
       capabilities.requireFormat(Format.ELEVENTH, "completing a step that a pause holds");
     }
-    if (request.isLookup()) {
+    if (!asksThread) {
       return CompletableFuture.completedFuture(
           answer(new Response(false, run.run(), call.location(), false)));
     }
@@ -96,15 +98,27 @@ record StepCompletion(
                 .setAt(request.at())
                 .setValue(ByteString.copyFrom(json))
                 .setValueHash(call.isHeld() ? fingerprint().summary() : 0)
-                .build());
+                .build(),
+            request.isPreview());
     runs.offerResult(offer, run, head.isAsleep());
     return offer
         .end()
         .handle((recorded, failure) -> {
-          if (failure instanceof PayloadException wrongType) {
-            throw refusal(DecodingErrors.forSender(wrongType, config.envelopes(), request.json()));
+          String problem =
+              failure instanceof PayloadException wrongType
+                  ? DecodingErrors.forSender(wrongType, config.envelopes(), request.json())
+                  : null;
+          if (problem == null && recorded.isEmpty()) {
+            throw unconfirmed();
           }
-          return completed(recorded.orElseThrow(this::unconfirmed));
+          if (request.isPreview()) {
+            return answer(
+                new Response(false, run.run(), call.location(), false, offer.resultType(), problem));
+          }
+          if (problem != null) {
+            throw refusal(problem);
+          }
+          return completed(recorded.orElseThrow());
         });
   }
 
@@ -191,6 +205,10 @@ record StepCompletion(
 
   /** Makes the router try again. The thread may have taken the offer just before it expired. */
   private RefusedException unconfirmed() {
+    if (request.isPreview()) {
+      return new RefusedException(
+          RefusedException.Code.UNAVAILABLE, "the run has not checked the result yet");
+    }
     String message = "the run has not recorded the result yet";
     RefusedException retry = new RefusedException(RefusedException.Code.UNAVAILABLE, message);
     retry.initCause(new RequestOutcomeUnknownException(message));
