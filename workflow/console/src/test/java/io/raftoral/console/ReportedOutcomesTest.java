@@ -155,12 +155,10 @@ class ReportedOutcomesTest {
   }
 
   private boolean start(String id, String account, String again) {
-    String body = "{\"type\": \"order\", \"id\": \"%s\", \"input\": \"%s\", \"again\": \"%s\"}".formatted(id, account, again);
-    return console
-        .post("/runs", body)
-        .json()
-        .get("started")
-        .asBoolean();
+    String body =
+        "{\"type\": \"order\", \"id\": \"%s\", \"input\": \"%s\", \"again\": \"%s\"}"
+            .formatted(id, account, again);
+    return console.post("/runs", body).json().get("started").asBoolean();
   }
 
   private String result(String id) {
@@ -190,7 +188,8 @@ class ReportedOutcomesTest {
     for (String overlap : List.of("SKIP", "ALLOW")) {
       String path = "/schedules/" + overlap;
       String body =
-          "{\"type\": \"order\", \"input\": \"x\", \"cron\": \"0 0 29 2 *\", \"overlap\": \"%s\"}".formatted(overlap);
+          "{\"type\": \"order\", \"input\": \"x\", \"cron\": \"0 0 29 2 *\", \"overlap\": \"%s\"}"
+              .formatted(overlap);
       assertThat(console.send("PUT", path, body).status()).isEqualTo(200);
       boolean waits = overlap.equals("SKIP");
 
@@ -216,7 +215,8 @@ class ReportedOutcomesTest {
     String body =
         """
         {"type": "order", "input": "%s", "cron": "0 3 * * *", "overlap": "ALLOW",
-         "queue": {"name": "small"}}""";
+         "queue": {"name": "small"}}\
+        """;
     console.send("PUT", "/schedules/large", body.formatted("x".repeat(200_000)));
     console.post("/schedules/large/pause", null);
 

@@ -240,16 +240,18 @@ class ChildCancellationTest {
   @CsvSource({"false, 30", "true, 60"})
   void storedParentWaitsThirtyMinutesForAChildThatIgnoresCancellationEvenAcrossARestart(
       boolean inSaga, int minutes) {
-    startAndCancel(storedParent, (context, _) -> {
-      if (inSaga) {
-        return awaitChild(context, "ignoring");
-      }
-      try {
-        return context.startChild(child, "pc", "ignoring").result();
-      } finally {
-        context.shielded(() -> call(context, "refund"));
-      }
-    });
+    startAndCancel(
+        storedParent,
+        (context, _) -> {
+          if (inSaga) {
+            return awaitChild(context, "ignoring");
+          }
+          try {
+            return context.startChild(child, "pc", "ignoring").result();
+          } finally {
+            context.shielded(() -> call(context, "refund"));
+          }
+        });
     cluster.restartAll();
     cluster.advance(MINUTE.multipliedBy(minutes - 11L));
     assertThat(calls).isEmpty();

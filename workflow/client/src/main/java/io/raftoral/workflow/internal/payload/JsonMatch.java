@@ -150,7 +150,8 @@ public final class JsonMatch {
       if (bound != null) {
         return order(time.compareTo(bound));
       }
-      // A text field may hold a date in one run, and "none" in another. But 01.03.2027 means a date.
+      // A text field may hold a date in one run, and "none" in another. But 01.03.2027 means a
+      // date.
       if (isRange(comparison) || DIGIT.matcher(text).lookingAt()) {
         return mismatch(kind.description);
       }

@@ -53,7 +53,8 @@ public final class DeclaredOptions {
    * Whether the step retries an exception and all of its subclasses, and then waits for an operator
    * instead of throwing it.
    *
-   * @param waitsByDefault false for a read-only step in an update handler, and for a workflow's own tool
+   * @param waitsByDefault false for a read-only step in an update handler, and for a workflow's own
+   *     tool
    */
   public boolean waitsAfter(String exception, boolean waitsByDefault) {
     boolean waits =

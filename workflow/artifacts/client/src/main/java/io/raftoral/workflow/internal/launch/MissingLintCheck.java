@@ -57,15 +57,16 @@ public final class MissingLintCheck extends AbstractProcessor {
 
   private static String advice(String version) {
     return """
-      Raftoral's determinism lint is not on the annotation processor path.
-      With Maven, replace <proc>full</proc> in the configuration of maven-compiler-plugin by these lines, \
-      and add a <path> for each other processor that you use:
-        <annotationProcessorPaths>
-          <path><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>%1$s</version></path>
-        </annotationProcessorPaths>
-      With Gradle, add the dependency annotationProcessor("io.raftoral:raftoral-client:%1$s").
-      To compile without the lint, pass -Araftoral.lint=off.\
-      """.formatted(version);
+    Raftoral's determinism lint is not on the annotation processor path.
+    With Maven, replace <proc>full</proc> in the configuration of maven-compiler-plugin by these lines, \
+    and add a <path> for each other processor that you use:
+      <annotationProcessorPaths>
+        <path><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>%1$s</version></path>
+      </annotationProcessorPaths>
+    With Gradle, add the dependency annotationProcessor("io.raftoral:raftoral-client:%1$s").
+    To compile without the lint, pass -Araftoral.lint=off.\
+    """
+        .formatted(version);
   }
 
   private boolean usesWorkflows(TypeElement type) {

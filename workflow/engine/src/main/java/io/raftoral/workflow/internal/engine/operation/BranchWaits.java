@@ -117,7 +117,13 @@ public final class BranchWaits {
                 context
                     .services()
                     .resultOffers()
-                    .poll(context.info().run(), branch.path(), effect, position, resultType, toResult);
+                    .poll(
+                        context.info().run(),
+                        branch.path(),
+                        effect,
+                        position,
+                        resultType,
+                        toResult);
             return supplied == null
                 ? super.poll()
                 : new Outcome.TimerFired(

@@ -87,7 +87,8 @@ public final class ResultOffers {
     if (offers.size() >= MAX_OFFERS) {
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
-          MAX_OFFERS + " other steps are being completed or previewed on this node; try again later");
+          MAX_OFFERS
+              + " other steps are being completed or previewed on this node; try again later");
     }
     offers.add(offer);
     EngineRuntime.Cancellable expiry =

@@ -113,7 +113,8 @@ record StepCompletion(
           }
           if (request.isPreview()) {
             return answer(
-                new Response(false, run.run(), call.location(), false, offer.resultType(), problem));
+                new Response(
+                    false, run.run(), call.location(), false, offer.resultType(), problem));
           }
           if (problem != null) {
             throw refusal(problem);
