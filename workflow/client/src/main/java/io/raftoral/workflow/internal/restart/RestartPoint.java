@@ -198,7 +198,8 @@ public final class RestartPoint {
     return step.retrying
         && step.isLastOfBranch
         && !journal.branchFailed.containsKey(step.branch)
-        && journal.lastCancel < step.position;
+        // A restart before the run's timeout drops that cancellation.
+        && (journal.lastCancel < step.position || journal.timeout > position);
   }
 
   private static boolean hasWarning(RaftoralClient client, String id, long run, String kind) {
