@@ -187,12 +187,12 @@ class LostChildrenTest {
   }
 
   @Test
-  void aLoserWithASagaWaitsThirtyMinutesInTotal() {
+  void aSagaInsideALoserWaitsUntilItsChildHasEnded() {
     Observed observed =
         run((context, _) ->
             raceTimer(context, () -> context.saga(_ -> child(context, "shielded 9000"))));
 
-    assertThat(observed.seconds()).isLessThan(32 * 60);
+    assertThat(observed.seconds()).isBetween(9_000L, 9_060L);
   }
 
   @Test
