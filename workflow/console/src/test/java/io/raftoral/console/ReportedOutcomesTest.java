@@ -216,8 +216,9 @@ class ReportedOutcomesTest {
         """
         {"type": "order", "input": "%s", "cron": "0 3 * * *", "overlap": "ALLOW",
          "queue": {"name": "small"}}\
-        """;
-    console.send("PUT", "/schedules/large", body.formatted("x".repeat(200_000)));
+        """
+            .formatted("x".repeat(200_000));
+    console.send("PUT", "/schedules/large", body);
     console.post("/schedules/large/pause", null);
 
     TestConsole.Reply reply =

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.raftoral.workflow.Workflow;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.eclipse.jdt.core.compiler.batch.BatchCompiler;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,10 @@ class DebuggedNodeTest {
   void compileWithAnEnumSwitch() throws Exception {
     agent =
         "-javaagent:"
-            + Path.of(Workflow.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+            + Stream.of(CLASS_PATH.split(File.pathSeparator))
+                .filter(jar -> new File(jar).getName().startsWith("raftoral-client"))
+                .findFirst()
+                .orElseThrow();
     source = Files.copy(SOURCES.resolve("Checkout.java"), directory.resolve("Checkout.java"));
     edit(
         "ofSeconds(20)",
