@@ -102,7 +102,7 @@ class ClientCommandsTest {
     assertThat(run(start).out())
         .isEqualTo("{\"workflow\":\"sleeper-1\",\"type\":\"sleeper\",\"started\":true}\n");
     assertThat(run(start).out())
-        .isEqualTo("{\"workflow\":\"sleeper-1\",\"type\":\"sleeper\",\"started\":true}\n");
+        .isEqualTo("{\"workflow\":\"sleeper-1\",\"type\":\"sleeper\",\"started\":false}\n");
     assertRefused(
         "ID_IN_USE", "workflow", "start", "sleeper", "sleeper-1", "--input", "{\"millis\": 2}");
   }

@@ -6,7 +6,7 @@ import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.internal.spi.Providers;
-import io.raftoral.workflow.internal.spi.Tracer;
+import io.raftoral.workflow.internal.spi.SpanRecorder;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>IDs and names that applications choose appear only on spans, as high-cardinality values,
  * because Micrometer derives metrics from the same observations.
  */
-public final class RaftoralTraces implements ClientInterceptor, WorkflowInterceptor, Tracer {
-  private final Tracer spans;
+public final class RaftoralTraces implements ClientInterceptor, WorkflowInterceptor, SpanRecorder {
+  private final SpanRecorder spans;
 
   /**
    * Creates an interceptor that reports observations to {@code registry}, whose handlers create the

@@ -59,7 +59,7 @@ public interface ClientProvider {
   Logger logger(Class<?> owner);
 
   /** Returns the implementation of {@code RaftoralTraces}. */
-  Tracer tracer(ObservationRegistry registry);
+  SpanRecorder tracer(ObservationRegistry registry);
 
   /** Returns the cipher of {@link AesGcm}. */
   ValueCipher aesGcm();

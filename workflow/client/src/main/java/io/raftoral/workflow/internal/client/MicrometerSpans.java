@@ -9,7 +9,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.internal.spi.Tracer;
+import io.raftoral.workflow.internal.spi.SpanRecorder;
 import io.raftoral.workflow.internal.support.DiscreetException;
 import io.raftoral.workflow.internal.support.Futures;
 import java.util.Map;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Creates the observations that {@code RaftoralTraces} documents. */
-final class MicrometerSpans implements Tracer {
+final class MicrometerSpans implements SpanRecorder {
   private static final Logger LOG = QueuedLog.of(MicrometerSpans.class);
 
   private final ObservationRegistry registry;

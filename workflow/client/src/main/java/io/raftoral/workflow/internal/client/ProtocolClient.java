@@ -56,7 +56,7 @@ import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.spi.ClientProvider;
 import io.raftoral.workflow.internal.spi.HostPort;
 import io.raftoral.workflow.internal.spi.Names;
-import io.raftoral.workflow.internal.spi.Tracer;
+import io.raftoral.workflow.internal.spi.SpanRecorder;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.BackupFile;
 import io.raftoral.workflow.internal.wire.CompletionResponse;
@@ -141,7 +141,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         new AsyncCalls(
             interceptors, requester.needsCallerThread(), timeout, AsyncCalls.MAX_PENDING));
     if (codec != null) {
-      Tracer.makeDiscreet(interceptors);
+      SpanRecorder.makeDiscreet(interceptors);
     }
   }
 

@@ -7,6 +7,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RefusedException.Code;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Gatherers;
@@ -52,12 +53,13 @@ public final class QueuePurge {
     if (!queue.draining()) {
       throw new RefusedException(
           Code.BAD_REQUEST,
-          "drain queue \"%s\" before you purge it, so that no run arrives after the count: %s"
-              .formatted(
-                  name,
-                  isFromOlderNode
-                      ? "a node of an older release cannot list its entries"
-                      : "it has more than " + MAX_ENTRIES + " entries"));
+          String.format(
+              Locale.ROOT,
+              "drain queue \"%s\" before you purge it, so that no run arrives after the count: %s",
+              name,
+              isFromOlderNode
+                  ? "a node of an older release cannot list its entries"
+                  : "it has more than " + MAX_ENTRIES + " entries"));
     }
     return new Preview(queue.waiting(), queue.revision() + "." + ALL);
   }

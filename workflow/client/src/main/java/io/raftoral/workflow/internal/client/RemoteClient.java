@@ -20,7 +20,7 @@ import io.raftoral.workflow.internal.payload.DirectoryObjectStore;
 import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.spi.ClientProvider;
 import io.raftoral.workflow.internal.spi.HostPort;
-import io.raftoral.workflow.internal.spi.Tracer;
+import io.raftoral.workflow.internal.spi.SpanRecorder;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import java.nio.file.Path;
@@ -97,7 +97,7 @@ public final class RemoteClient implements ClientProvider {
   }
 
   @Override
-  public Tracer tracer(ObservationRegistry registry) {
+  public SpanRecorder tracer(ObservationRegistry registry) {
     return new MicrometerSpans(registry);
   }
 

@@ -6,7 +6,7 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.spi.Names;
-import io.raftoral.workflow.internal.spi.Tracer;
+import io.raftoral.workflow.internal.spi.SpanRecorder;
 import io.raftoral.workflow.internal.wire.TaskProtocol;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class WorkerBuilder implements Worker.Builder {
   private final Map<String, TaskRunner.Handler<?, ?>> handlers = new TreeMap<>();
   private int concurrency = 8;
   private @Nullable String name;
-  private @Nullable Tracer tracer;
+  private @Nullable SpanRecorder tracer;
   private long leaseMs = Worker.DEFAULT_LEASE.toMillis();
 
   /** Creates a builder that obtains a new runtime for each worker that it starts. */
@@ -36,18 +36,19 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   /**
-   * Traces handlers with the first of a client's interceptors that is a {@link Tracer}. Call this
-   * before adding any handler.
+   * Traces handlers with the first of a client's interceptors that is a {@link SpanRecorder}. Call
+   * this before adding any handler.
    */
   public WorkerBuilder tracedBy(List<?> interceptors) {
     tracer =
-        (Tracer) interceptors.stream().filter(Tracer.class::isInstance).findFirst().orElse(null);
+        (SpanRecorder)
+            interceptors.stream().filter(SpanRecorder.class::isInstance).findFirst().orElse(null);
     return this;
   }
 
   private <I extends @Nullable Object, O extends @Nullable Object> TaskBody<I, O> traced(
       TaskBody<I, O> body) {
-    Tracer spans = tracer;
+    SpanRecorder spans = tracer;
     return spans == null
         ? body
         : (input, effect) -> spans.traceTask(effect, () -> body.run(input, effect));

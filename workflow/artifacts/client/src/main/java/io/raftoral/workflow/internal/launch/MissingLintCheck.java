@@ -61,12 +61,12 @@ public final class MissingLintCheck extends AbstractProcessor {
     With Maven, replace <proc>full</proc> in the configuration of maven-compiler-plugin by these lines, \
     and add a <path> for each other processor that you use:
       <annotationProcessorPaths>
-        <path><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>%1$s</version></path>
+        <path><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>VERSION</version></path>
       </annotationProcessorPaths>
-    With Gradle, add the dependency annotationProcessor("io.raftoral:raftoral-client:%1$s").
+    With Gradle, add the dependency annotationProcessor("io.raftoral:raftoral-client:VERSION").
     To compile without the lint, pass -Araftoral.lint=off.\
     """
-        .formatted(version);
+        .replace("VERSION", version);
   }
 
   private boolean usesWorkflows(TypeElement type) {

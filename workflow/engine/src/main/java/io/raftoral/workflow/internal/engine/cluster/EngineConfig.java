@@ -3,7 +3,7 @@ package io.raftoral.workflow.internal.engine.cluster;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.internal.payload.Envelopes;
-import io.raftoral.workflow.internal.spi.Tracer;
+import io.raftoral.workflow.internal.spi.SpanRecorder;
 import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Holder;
 import java.util.List;
@@ -320,7 +320,7 @@ public record EngineConfig(
   /** Returns a copy that stores values in the given envelopes. */
   public EngineConfig withEnvelopes(Envelopes changed) {
     if (changed.areSecret()) {
-      Tracer.makeDiscreet(interceptors);
+      SpanRecorder.makeDiscreet(interceptors);
     }
     return new EngineConfig(
         cluster,

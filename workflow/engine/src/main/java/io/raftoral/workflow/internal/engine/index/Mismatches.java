@@ -2,6 +2,7 @@ package io.raftoral.workflow.internal.engine.index;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.internal.payload.JsonMatch;
+import java.util.Locale;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +23,12 @@ public final class Mismatches {
     first =
         new RefusedException(
             RefusedException.Code.BAD_REQUEST,
-            "the condition on %s does not fit its value in \"%s\": %s. Correct it, or narrow the search to other runs"
-                .formatted(name, workflowId.get(), decision.mismatch()));
+            String.format(
+                Locale.ROOT,
+                "the condition on %s does not fit its value in \"%s\": %s. Correct it, or narrow the search to other runs",
+                name,
+                workflowId.get(),
+                decision.mismatch()));
     if (!match.isEquality()) {
       throw first;
     }

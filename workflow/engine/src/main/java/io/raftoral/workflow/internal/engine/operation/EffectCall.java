@@ -30,9 +30,6 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
   private static final RetryPolicy DEFAULT_RETRY =
       RetryPolicy.exponential(30, Duration.ofSeconds(1)).withMaxBackoff(Duration.ofMinutes(10));
 
-  /** The attempts of a step for which the caller of an update is waiting, unless it is in doubt. */
-  static final RetryPolicy UPDATE_RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
-
   private final RunContext context;
   private final String name;
   private final Type type;
@@ -289,7 +286,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     boolean isBrief =
         delaysUpdate && (readOnly || !context.has(RecordedRule.UPDATES_RESOLVE_DOUBT));
     if (hasDefaultRetry) {
-      policy = isBrief ? UPDATE_RETRY : DEFAULT_RETRY;
+      policy = isBrief ? EffectOptions.UPDATE_RETRY : DEFAULT_RETRY;
       waits = !isBrief && totalTimeoutMs == NO_LIMIT;
     }
     ArgumentFingerprints fingerprints =

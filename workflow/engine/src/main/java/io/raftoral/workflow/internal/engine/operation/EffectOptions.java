@@ -9,6 +9,7 @@ import io.raftoral.workflow.internal.base.LibraryStep;
 import io.raftoral.workflow.internal.engine.replica.Work;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,9 @@ record EffectOptions<T extends @Nullable Object>(
     boolean verifiesAllFailures,
     boolean hasDefaultRetry,
     boolean givesUpUnlessInDoubt) {
+  /** The attempts of a step for which the caller of an update is waiting, unless it is in doubt. */
+  static final RetryPolicy UPDATE_RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
+
   /** Whether no warning needs to name the step. */
   boolean leavesNothing() {
     return readOnly || body instanceof LibraryStep.Harmless;
@@ -55,7 +59,7 @@ record EffectOptions<T extends @Nullable Object>(
 
   /** Whether the owner decides after this attempt if the step fails early. */
   boolean mayGiveUpAfter(int attempt) {
-    return givesUpUnlessInDoubt && attempt == EffectCall.UPDATE_RETRY.maxAttempts();
+    return givesUpUnlessInDoubt && attempt == UPDATE_RETRY.maxAttempts();
   }
 
   Work.Subject subject(boolean isExpected) {

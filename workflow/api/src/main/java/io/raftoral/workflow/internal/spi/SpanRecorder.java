@@ -8,7 +8,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** An interceptor that records spans, also for the handlers of a client's workers. */
-public interface Tracer extends ClientInterceptor, WorkflowInterceptor {
+public interface SpanRecorder extends ClientInterceptor, WorkflowInterceptor {
   /** Calls a task's handler within a span, and returns its result. */
   <T extends @Nullable Object> T traceTask(EffectContext effect, Callable<T> handler)
       throws Exception;
@@ -19,7 +19,7 @@ public interface Tracer extends ClientInterceptor, WorkflowInterceptor {
   /** Calls {@link #beDiscreet} on the interceptors that are tracers. */
   static void makeDiscreet(List<?> interceptors) {
     for (Object each : interceptors) {
-      if (each instanceof Tracer tracer) {
+      if (each instanceof SpanRecorder tracer) {
         tracer.beDiscreet();
       }
     }
