@@ -143,7 +143,7 @@ record BatchTask(
     }
   }
 
-  /** Whether a run waits at some step, or goes on with the step that should have failed. */
+  /** Whether a run waits at some step, or still executes the step that should have failed. */
   private boolean needsOperator(RunActivity activity) {
     return activity.kind().equals("retry")
         || action == BatchAction.FAIL_STEP
