@@ -228,6 +228,11 @@ public final class Envelopes {
         : Payloads.bytes(PREFIX + reference.keyId() + ":" + ENCODER.encodeToString(content) + ")");
   }
 
+  /** Returns the codec, or null if there is none. */
+  public @Nullable ValueCodec codec() {
+    return codec.get();
+  }
+
   /** Whether a codec is configured. Values are then confidential, and must not be logged. */
   public boolean areSecret() {
     return codec.get() != null;

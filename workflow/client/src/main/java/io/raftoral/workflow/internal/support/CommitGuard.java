@@ -1,6 +1,8 @@
 package io.raftoral.workflow.internal.support;
 
+import io.raftoral.workflow.ValueCodec;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a workflow waiting while its side effect commits a transaction, so that a cancellation or
@@ -46,6 +48,11 @@ public interface CommitGuard {
   /** Whether the side effect is declared to change nothing, and so must not commit. */
   default boolean isReadOnly() {
     return false;
+  }
+
+  /** The codec with which the node encrypts values; null if it has none. */
+  default @Nullable ValueCodec valueCodec() {
+    return null;
   }
 
   /** The request ID of the last message that the calling code has received; empty if none. */

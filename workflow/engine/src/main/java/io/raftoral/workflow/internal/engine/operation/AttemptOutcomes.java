@@ -6,6 +6,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Verified;
@@ -266,7 +267,11 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   private Result.Failure logFailure(Throwable thrown) {
     try (WorkflowLog.MdcScope _ =
         WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
-      return context.logFailure(attempt.description(), thrown);
+      Result.Failure failure = context.logFailure(attempt.description(), thrown);
+      // Another attempt would repeat the part of the work that may have taken effect.
+      return thrown instanceof OutcomeUnknownException
+          ? RetryRules.markNonRetryable(failure, "")
+          : failure;
     }
   }
 

@@ -5,6 +5,7 @@ import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.internal.base.AttemptKeySource;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchEffects.RunningEffect;
@@ -277,6 +278,11 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   @Override
   public boolean isReadOnly() {
     return readOnly;
+  }
+
+  @Override
+  public @Nullable ValueCodec valueCodec() {
+    return context.services().config().envelopes().codec();
   }
 
   @Override
