@@ -208,6 +208,12 @@ public enum RecordedRule {
   /** Untyped numbers keep their digits, and a number that does not fit its type is rejected. */
   EXACT_NUMBERS(Scope.EDITION, 3),
 
+  /** Maps and sets keep their order, and an untyped optional keeps every decimal. */
+  ORDERED_VALUES(Scope.JOURNAL, 11),
+
+  /** The entry set of a replicated map is a view, and not a snapshot. */
+  MAP_ENTRY_VIEWS(Scope.JOURNAL, 11),
+
   // Exceptions. Each row protects the entries of code that inspected a replayed exception.
 
   /** A rebuilt exception has its causes and stack frames. */
@@ -229,6 +235,9 @@ public enum RecordedRule {
 
   /** Side effects use their run's chat memory, and never the application's. */
   PRIVATE_CHAT_MEMORY(Scope.EDITION, 3),
+
+  /** Workflow code cannot call a model that does not record its responses. */
+  REJECTED_UNRECORDED_MODELS(Scope.JOURNAL, 11),
 
   // The applier. Each row protects log entries that one member applied before an upgrade, and
   // that another applies after it.
