@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,7 @@ final class AsyncCalls {
   static final int MAX_PENDING_BYTES = 32 << 20;
 
   private final List<ClientInterceptor> interceptors;
-  private final boolean onCallerThread;
+  private final BooleanSupplier onCallerThread;
   private final int maxPending;
   private final CallQueue calls;
   private final CallQueue updates;
@@ -58,7 +59,7 @@ final class AsyncCalls {
    */
   AsyncCalls(
       List<ClientInterceptor> interceptors,
-      boolean onCallerThread,
+      BooleanSupplier onCallerThread,
       Duration timeout,
       int maxPending) {
     this.maxPending = maxPending;
@@ -113,7 +114,7 @@ final class AsyncCalls {
   private <T extends @Nullable Object> CompletableFuture<T> execute(
       ClientCall call, Request request, Supplier<T> exchange) {
     try {
-      if (onCallerThread) {
+      if (onCallerThread.getAsBoolean()) {
         return CompletableFuture.completedFuture(exchange.get());
       }
       Attempt<T> attempt = new Attempt<>(call, request, exchange);

@@ -129,6 +129,14 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
       Duration timeout,
       List<ClientInterceptor> interceptors,
       @Nullable ValueCodec codec) {
+    this(new RequestRouter(requester), timeout, interceptors, codec);
+  }
+
+  private ProtocolClient(
+      RequestRouter requester,
+      Duration timeout,
+      List<ClientInterceptor> interceptors,
+      @Nullable ValueCodec codec) {
     this(
         new SealingRequester(
             requester, Envelopes.of(codec).withRelay(relay(requester, timeout, false))),
@@ -139,7 +147,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         "",
         List.copyOf(interceptors),
         new AsyncCalls(
-            interceptors, requester.needsCallerThread(), timeout, AsyncCalls.MAX_PENDING));
+            interceptors, requester::needsCallerThread, timeout, AsyncCalls.MAX_PENDING));
     if (codec != null) {
       SpanRecorder.makeDiscreet(interceptors);
     }

@@ -9,6 +9,7 @@ import io.raftoral.transport.Security;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.RaftoralClient;
@@ -153,6 +154,15 @@ public final class RemoteClient implements ClientProvider {
     @Override
     public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
       return current().askNode(address, request, timeoutMs);
+    }
+
+    @Override
+    public void checkStart(Request.Start start) {
+      try {
+        current().checkStart(start);
+      } catch (NodeStoppedException notRunning) {
+        // Nothing is known about the ID.
+      }
     }
 
     @Override

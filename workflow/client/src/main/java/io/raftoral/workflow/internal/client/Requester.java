@@ -5,6 +5,7 @@ import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.worker.WorkerRuntime;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers a client's requests, either to the local node or over the network. This seam gives
@@ -29,6 +30,17 @@ public interface Requester extends AutoCloseable {
    */
   default CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
     throw new UnsupportedOperationException("this client cannot address node " + address);
+  }
+
+  /**
+   * Refuses a start if the state of a node in this process shows that its ID belongs to a run with
+   * another type or input. Starts nothing, and does not wait for the cluster.
+   */
+  default void checkStart(Request.Start start) {}
+
+  /** Returns the simulated cluster that serves the requests; null for a real one. */
+  default @Nullable SimulationHost simulation() {
+    return null;
   }
 
   /**

@@ -195,7 +195,7 @@ class AsyncCallsTest {
 
   @Test
   void callsAndWaitsHaveSeparateLimitsAndAreRejectedUntilSomeComplete() throws Exception {
-    AsyncCalls calls = new AsyncCalls(List.of(), false, LONG_TIMEOUT, 1);
+    AsyncCalls calls = new AsyncCalls(List.of(), () -> false, LONG_TIMEOUT, 1);
     Request query = new Request.Query("w", "sum", new byte[0]);
     assertThat(submit(calls, new Request.AwaitEnd("w"))).isNotDone();
     assertRejected(submit(calls, new Request.AwaitEnd("w")), "1 asynchronous waits for results");

@@ -109,6 +109,11 @@ abstract class AbstractEngineReplica implements Replica {
   }
 
   @Override
+  public void checkStart(Request.Start start) {
+    engine.requests().checkStart(start);
+  }
+
+  @Override
   public QueryTask beginQuery(Request.Query query) {
     return engine.views().beginQuery(query);
   }

@@ -90,6 +90,9 @@ interface Replica {
   /** Rejects a request whose JSON has fields that its type does not declare. Reads the disk. */
   void checkFields(Request request);
 
+  /** Rejects a start whose ID belongs to a run with another type or input. Reads the disk. */
+  default void checkStart(Request.Start start) {}
+
   /** Serves a read from the locally applied state. Reads the disk. */
   Answer read(Request.Read request);
 

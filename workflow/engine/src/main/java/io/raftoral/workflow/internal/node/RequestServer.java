@@ -79,6 +79,9 @@ final class RequestServer implements RequestHandler {
   /** How long past the deadline an in-process client waits for its response. */
   private static final long GRACE_MS = 1_000;
 
+  /** The caller holds a database transaction open while its start is checked. */
+  private static final long START_CHECK_MS = 1_000;
+
   private static final long RELAY_CHECK_MS = 500;
 
   private final Replica replica;
@@ -438,6 +441,23 @@ final class RequestServer implements RequestHandler {
       @Override
       public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
         return serveInProcess(request, threads.deadlineAfter(timeoutMs));
+      }
+
+      @Override
+      public void checkStart(Request.Start start) {
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        threads.completeAtDeadline(
+            threads.deadlineAfter(START_CHECK_MS), answer, Answer.StillRunning::new);
+        threads.submit(
+            answer,
+            () -> {
+              replica.checkStart(start);
+              return new Answer.StillRunning();
+            });
+        if (await(start, answer, START_CHECK_MS + GRACE_MS) instanceof Answer.Refused refused
+            && refused.refusal() == Refusal.ID_IN_USE) {
+          throw refused.toException();
+        }
       }
 
       @Override

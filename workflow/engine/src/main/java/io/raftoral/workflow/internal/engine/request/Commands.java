@@ -418,6 +418,18 @@ final class Commands {
         start.delayMs());
   }
 
+  /** Whether a start has the type and input of the run that has its ID. */
+  boolean isSameStart(Request.Start start, RunInfo existing) {
+    if (!existing.type().equals(start.type())) {
+      return false;
+    }
+    WorkflowType<?, ?> type =
+        requireLocalType(start.type(), versionToStart(start.type(), start.version()));
+    int edition = editionOfStart(type, existing, start.inputJson());
+    byte[] json = canonicalizeInput(type, edition, start.inputJson(), maxValueBytes());
+    return isSameInput(type, edition, existing.startInput(), json);
+  }
+
   /** Returns the edition of the run that a start reaches: the existing one, or else a new one. */
   private int editionOf(WorkflowType<?, ?> type, @Nullable RunInfo existing) {
     return existing == null ? capabilities.editionOfNewRuns(type) : existing.rules().edition();

@@ -627,17 +627,26 @@ public final class EngineRequests {
                   + info.workflowId()
                   + " was started concurrently by another request; try again"));
     } else {
-      answer.completeExceptionally(
-          new RefusedException(
-              RefusedException.Code.ID_IN_USE,
-              "workflow id "
-                  + info.workflowId()
-                  + " belongs to a run of type "
-                  + info.type()
-                  + (info.type().equals(start.type())
-                      ? " with another input"
-                      : ", not " + start.type())
-                  + "; choose another id"));
+      answer.completeExceptionally(idInUse(info, start.type()));
+    }
+  }
+
+  private static RefusedException idInUse(RunInfo run, String type) {
+    return new RefusedException(
+        RefusedException.Code.ID_IN_USE,
+        "workflow id "
+            + run.workflowId()
+            + " belongs to a run of type "
+            + run.type()
+            + (run.type().equals(type) ? " with another input" : ", not " + type)
+            + "; choose another id");
+  }
+
+  /** Rejects a start if the local state has another start under its ID. Reads the disk. */
+  public void checkStart(Request.Start start) {
+    RunInfo existing = commands.existingRun(start);
+    if (existing != null && !commands.isSameStart(start, existing)) {
+      throw idInUse(existing, start.type());
     }
   }
 
