@@ -11,6 +11,7 @@ import io.raftoral.workflow.StartSignal;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.internal.base.AttemptKeySource;
 import io.raftoral.workflow.internal.base.Texts;
 import io.raftoral.workflow.internal.client.ProtocolClient;
 import io.raftoral.workflow.internal.payload.DecodingLoss;
@@ -253,6 +254,9 @@ public final class Transactions extends WorkflowStarts {
           name
               + " has already run its transaction: a second one would have the same operation key and return the first one's outcome;"
               + " merge them, or use two side effects");
+    }
+    if (effect.progress() instanceof AttemptKeySource source) {
+      source.onKeyStored();
     }
     String key = StepKey.of(effect.operationKey());
     CodecWait codec = new CodecWait(envelopes, name);

@@ -47,9 +47,18 @@ public record EffectContext(
   @Override
   public String idempotencyKey() {
     if (progress instanceof AttemptKeySource source) {
-      source.onIdempotencyKeyRead();
+      source.onKeyRead(true);
     }
     return idempotencyKey;
+  }
+
+  /** Returns the key that all attempts of this side effect share. */
+  @Override
+  public String operationKey() {
+    if (progress instanceof AttemptKeySource source) {
+      source.onKeyRead(false);
+    }
+    return operationKey;
   }
 
   /**

@@ -2,12 +2,15 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** The kinds of code that {@link WorkflowContext#shielded(Shielded.Call)} accepts. */
+/**
+ * The kinds of code that {@link WorkflowContext#shielded(Shielded.Call)} and {@link
+ * Saga#step(Shielded.Call)} accept.
+ */
 public final class Shielded {
   private Shielded() {}
 
   /**
-   * Shielded code with a result.
+   * Code with a result.
    *
    * @param <T> the result type
    * @param <E> the type of exception that the code throws
@@ -19,7 +22,7 @@ public final class Shielded {
   }
 
   /**
-   * Shielded code without a result.
+   * Code without a result.
    *
    * @param <E> the type of exception that the code throws
    */

@@ -348,6 +348,10 @@ public interface WorkflowContext {
    * reverse order and the exception is rethrown. An exception thrown by a compensation is added to
    * that exception and does not stop the remaining compensations. Cancellation does not interrupt
    * compensations.
+   *
+   * <p>A cancellation waits for a step that may have taken effect until that has a definite answer.
+   * The saga succeeds if its steps return without receiving the cancellation, unless its branch has
+   * lost a race.
    */
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E;
 

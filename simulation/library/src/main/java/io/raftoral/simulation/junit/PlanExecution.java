@@ -321,7 +321,7 @@ final class PlanExecution {
             Trigger.AT_CALL,
             calls.consecutive + " " + step.effect(),
             step.effect() + (number == 1 ? "" : "/" + number),
-            step.operationKey());
+            StepRecorder.operationKeyOf(step));
     String call = (number == 1 ? "the call" : "call " + number) + " of " + step.effect();
     strikeOwner(hits, step.workflowId(), "during " + call);
     int node = control.nodeOf(process);
@@ -381,7 +381,7 @@ final class PlanExecution {
   }
 
   private StepCalls callsOf(EffectContext step) {
-    return stepCalls.computeIfAbsent(step.operationKey(), any -> new StepCalls());
+    return stepCalls.computeIfAbsent(StepRecorder.operationKeyOf(step), any -> new StepCalls());
   }
 
   /** Returns the first of these faults that strikes a call, unless too many calls have failed. */

@@ -67,7 +67,7 @@ final class StepRecorder implements WorkflowInterceptor {
   @Override
   public <T extends @Nullable Object> T effect(EffectContext step, Callable<T> attempt)
       throws Exception {
-    boolean isRepeated = !executedKeys.add(step.operationKey());
+    boolean isRepeated = !executedKeys.add(operationKeyOf(step));
     plan.steps().add(step.effect(), isRepeated ? Fate.REPEATED : Fate.EXECUTED);
     String execution =
         step.workflowId()
@@ -120,10 +120,20 @@ final class StepRecorder implements WorkflowInterceptor {
 
   /** Names the keys if they differ, because the step may send any of them. */
   private static String keysOf(EffectContext step) {
-    String key =
-        step.progress() instanceof AttemptKeySource source
-            ? source.peek(step::idempotencyKey)
-            : step.idempotencyKey();
+    return step.progress() instanceof AttemptKeySource source
+        ? source.peek(() -> readKeys(step))
+        : readKeys(step);
+  }
+
+  /** Reads the operation key without counting as the step's own use of it. */
+  static String operationKeyOf(EffectContext step) {
+    return step.progress() instanceof AttemptKeySource source
+        ? source.peek(step::operationKey)
+        : step.operationKey();
+  }
+
+  private static String readKeys(EffectContext step) {
+    String key = step.idempotencyKey();
     if (!key.equals(step.attemptKey())) {
       return ", idempotencyKey() " + key + ", attemptKey() " + step.attemptKey();
     }

@@ -155,6 +155,10 @@ class CooperativeSchedulingTest {
 
   /** A call whose dependency is down for its first attempt, and that is retried after a day. */
   private String slowCall(String name) {
+    return slowCall(name, true);
+  }
+
+  private String slowCall(String name, boolean finishesOnCancel) {
     return Workflow.context()
         .sideEffect(
             name,
@@ -168,6 +172,7 @@ class CooperativeSchedulingTest {
             })
         .withTimeout(Duration.ofHours(1))
         .withRetry(RetryPolicy.exponential(2, DAY))
+        .withFinishOnCancel(finishesOnCancel)
         .call();
   }
 
@@ -527,7 +532,7 @@ class CooperativeSchedulingTest {
                       context.sleep(MINUTE);
                       effect("release").call();
                     });
-                    return slowCall(name);
+                    return slowCall(name, false);
                   }));
           return when(() -> false, () -> "").call();
         });

@@ -39,6 +39,7 @@ class DefaultFinishOnCancelTest {
           case "cancellationWait" -> awaited();
           default -> withoutAttemptTimeout();
         }
+        Workflow.sleep(Duration.ofMinutes(1));
         return "paid";
       });
     }
@@ -74,7 +75,7 @@ class DefaultFinishOnCancelTest {
     "timeout, charge, refund",
     "finishOnCancel = false, refund, charge",
     "cancellationWait, refund, charge",
-    "totalTimeout, refund, charge"
+    "totalTimeout, charge, refund"
   })
   void theOptionsDecideWhetherTheRefundFollowsTheCharge(
       String options, String first, String second) {

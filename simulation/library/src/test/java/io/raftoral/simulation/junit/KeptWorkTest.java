@@ -144,7 +144,7 @@ class KeptWorkTest {
   }
 
   @Test
-  void aChildThatPrecedesEveryCompensationIsReported() {
+  void aCompensationAfterAChildUndoesItIfItCompletesDespiteTheCancellation() {
     List<String> warnings =
         run(
             (context, _) ->
@@ -155,8 +155,9 @@ class KeptWorkTest {
                 }),
             KeptWorkTest::cancelDuringFirstStep);
 
-    assertThat(held).containsExactly("car");
-    assertThat(warnings).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+    assertThat(calls).containsExactly("book", "release");
+    assertThat(held).isEmpty();
+    assertThat(warnings).isEmpty();
   }
 
   @Test

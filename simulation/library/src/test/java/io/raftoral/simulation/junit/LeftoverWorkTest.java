@@ -333,7 +333,14 @@ class LeftoverWorkTest {
                         ::call;
                 default -> slow::call;
               };
-          return context.saga(_ -> context.any(List.of(loser, () -> sleep(context, 500))));
+          Callable<String> winner =
+              () ->
+                  sleep(context, 500)
+                      + context
+                          .sideEffect("fast", String.class, _ -> "")
+                          .withTimeout(ofSeconds(1))
+                          .call();
+          return context.saga(_ -> context.any(List.of(loser, winner)));
         };
 
     assertThat(run(code)).isEqualTo(warned);
@@ -360,16 +367,17 @@ class LeftoverWorkTest {
     "qRLs, ''",
     "qRsRLs, ''",
     "qRRLs, ''",
-    "RdLs, step late",
+    "RdLs, ''",
+    "cRLs, ''",
+    "sRLs, ''",
     "DLs, step late",
     "RqLs, step late",
-    "cRLs, step late",
     "Ls, step late",
-    "RsL, step late",
+    "RsL, ''",
     "RsLs, step late",
-    "sRLs, step late"
+    "sRsLs, step late"
   })
-  void aCompensationCoversTheStepNextToIt(String program, String warned) {
+  void aCompensationCoversTheStepsNextToIt(String program, String warned) {
     childCode =
         (context, id) ->
             id.equals("q") ? step(context, "read").readOnly().call() : step(context, id).call();
@@ -417,8 +425,9 @@ class LeftoverWorkTest {
 
   @ParameterizedTest
   @MethodSource("failures")
-  void aCancellationDuringAnOutageReportsOnlyRequestsThatMayArrive(
+  void aRunOfFormat10ThatIsCancelledInAnOutageReportsOnlyRequestsThatMayArrive(
       Exception failure, String declared, String warned) {
+    rules = OldRules.NONE.inFormat(10);
     WorkflowCode<String, String> code =
         (context, _) -> {
           Effect<String> charge = failing(context, failure);
@@ -510,8 +519,10 @@ class LeftoverWorkTest {
               };
           Callable<String> body =
               () -> {
-                assertThat(catchException(charge::call)).isNotNull();
-                return context.receive("go", String.class);
+                return context.saga(_ -> {
+                  assertThat(catchException(charge::call)).isNotNull();
+                  return context.receive("go", String.class);
+                });
               };
           return form.equals("branches")
               ? context.<String>all(List.of(body, () -> sleep(context, 1_000))).getFirst()

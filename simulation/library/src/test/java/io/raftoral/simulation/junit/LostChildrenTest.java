@@ -262,7 +262,7 @@ class LostChildrenTest {
   }
 
   @Test
-  void aCancellationDuringTheWaitUndoesTheSaga() {
+  void aCancellationDuringTheLastWaitComesTooLateForTheSaga() {
     Observed observed =
         run(
             (context, _) ->
@@ -276,7 +276,7 @@ class LostChildrenTest {
               cluster.client().cancel("w", "stop");
             });
 
-    assertThat(observed.status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(observed.status()).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test

@@ -147,10 +147,13 @@ class StepDeclarationsTest {
     return type((context, _) ->
         context.saga(saga -> {
           saga.compensateWith(() -> context.sleep(ofMinutes(10)));
-          return declare
-              .apply(context.sideEffect("quote", String.class, _ -> quote()))
-              .withTimeout(ofSeconds(10))
-              .call();
+          String quote =
+              declare
+                  .apply(context.sideEffect("quote", String.class, _ -> quote()))
+                  .withTimeout(ofSeconds(10))
+                  .call();
+          context.sleep(ofMinutes(1));
+          return quote;
         }));
   }
 

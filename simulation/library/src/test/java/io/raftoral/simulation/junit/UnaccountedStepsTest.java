@@ -55,8 +55,8 @@ class UnaccountedStepsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"lost, lost", "lost, 503", "503, 503", "lost, declined"})
-  void aFallbackAfterALostReplyIsReported(String first, String last) {
+  @CsvSource({"lost, lost, 0", "lost, 503, 0", "503, 503, 0", "lost, declined, 1"})
+  void aFallbackIsReportedOnlyIfARefusalHidesALostReply(String first, String last, int count) {
     Runnable failure =
         () -> {
           switch (calls.size() == 1 ? first : last) {
@@ -80,7 +80,7 @@ class UnaccountedStepsTest {
             });
 
     assertThat(calls).containsExactly("primary", "primary", "secondary");
-    assertThat(warnings).singleElement().asString().contains("step primary");
+    assertThat(warnings).hasSize(count).allMatch(each -> each.contains("step primary"));
   }
 
   @ParameterizedTest
@@ -103,12 +103,15 @@ class UnaccountedStepsTest {
                               return book.call();
                             });
                   };
-              Callable<String> timer =
+              Callable<String> winner =
                   () -> {
                     context.sleep(ofSeconds(1));
-                    return "expired";
+                    return context
+                        .sideEffect("other", String.class, _ -> "booked elsewhere")
+                        .withTimeout(ofSeconds(10))
+                        .call();
                   };
-              return context.race(List.of(loser, timer));
+              return context.race(List.of(loser, winner));
             });
 
     assertThat(calls).startsWith("book");
@@ -117,7 +120,7 @@ class UnaccountedStepsTest {
 
   @ParameterizedTest
   @CsvSource({"false, true", "true, false"})
-  void aLastStepWithoutACompensationIsReportedIfItsSagaIsCancelled(
+  void aLateStepWithoutACompensationIsReportedIfItsSagaIsCancelled(
       boolean undoesCredit, boolean warns) {
     List<String> warnings =
         warnings(
@@ -129,7 +132,7 @@ class UnaccountedStepsTest {
                   if (undoesCredit) {
                     saga.compensateWith(step(context, "undoCredit")::call);
                   }
-                  return step(context, "credit").call();
+                  return step(context, "credit").call() + step(context, "notify").call();
                 }));
 
     assertThat(calls).startsWith("debit", "credit").endsWith("undoDebit");

@@ -10,11 +10,18 @@ public interface AttemptKeySource {
   /** Returns the key of this attempt alone. */
   String attemptKey();
 
-  /** Called when code reads {@code EffectContext.idempotencyKey}. */
-  default void onIdempotencyKeyRead() {}
+  /**
+   * Called when code reads the idempotency key or the operation key.
+   *
+   * @throws IllegalStateException if the called service may have forgotten that key
+   */
+  default void onKeyRead(boolean isIdempotencyKey) {}
 
-  /** Reads the idempotency key only to display it, which does not count as a use. */
-  default String peek(Supplier<String> idempotencyKey) {
-    return idempotencyKey.get();
+  /** Called before code reads the key for a store that never forgets it. */
+  default void onKeyStored() {}
+
+  /** Reads a key only to display it, which does not count as a use. */
+  default String peek(Supplier<String> key) {
+    return key.get();
   }
 }

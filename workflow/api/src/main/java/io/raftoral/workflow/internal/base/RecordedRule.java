@@ -31,6 +31,9 @@ public enum RecordedRule {
   /** An update's step keeps retrying while it is in doubt. Protects its third, final failure. */
   UPDATES_RESOLVE_DOUBT(Scope.JOURNAL, 11),
 
+  /** All attempts of a step see the same variables. Protects the request of a retry in flight. */
+  ONE_REQUEST_PER_STEP(Scope.JOURNAL, 11),
+
   /** Calls of services' side effects are steps. Protects entries after an unrecorded call. */
   SERVICE_STEPS(Scope.EDITION, 2),
 
@@ -99,6 +102,15 @@ public enum RecordedRule {
    * waits for a child. Protects compensations that began beside a child that was still open.
    */
   UNLIMITED_CLEANUP(Scope.JOURNAL, 11),
+
+  /**
+   * A saga waits for the answer to a step in doubt, and succeeds if its body returns without
+   * receiving a cancellation. Protects compensations that followed an abandoned or a last step.
+   */
+  SAGAS_RESOLVE_DOUBT(Scope.JOURNAL, 11),
+
+  /** A branch that returns after its step has succeeded beats a timer. Protects the timer's win. */
+  STEPS_BEAT_TIMERS(Scope.JOURNAL, 11),
 
   /** The run may compensate after its deadline or journal limit. Protects a caught limit. */
   COMPENSATION_AT_LIMITS(Scope.RUN, 2),

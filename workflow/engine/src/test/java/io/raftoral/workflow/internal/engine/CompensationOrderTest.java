@@ -17,6 +17,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.base.OldRules;
 import io.raftoral.workflow.internal.engine.RacingCluster.Rules;
 import io.raftoral.workflow.internal.wire.Request;
 import java.time.Duration;
@@ -39,6 +40,7 @@ class CompensationOrderTest {
   private final List<String> ledger = new ArrayList<>();
   private @Nullable RacingCluster cluster;
   private boolean ignoresInterrupts;
+  private boolean isFormat10;
 
   enum Shape {
     LAST_STEP,
@@ -76,7 +78,11 @@ class CompensationOrderTest {
   }
 
   private RacingCluster start(long timeoutMs, WorkflowType<?, ?>... types) {
-    RacingCluster started = new RacingCluster(types);
+    RacingCluster started =
+        new RacingCluster(
+            Stream.of(types)
+                .map(each -> isFormat10 ? each.withOldRules(OldRules.NONE.inFormat(10)) : each)
+                .toArray(WorkflowType<?, ?>[]::new));
     cluster = started;
     started.deployed.execute(new Request.Start("w", 0, "w", DeployedCluster.json("''"), timeoutMs));
     return started;
@@ -157,6 +163,13 @@ class CompensationOrderTest {
 
   @ParameterizedTest
   @MethodSource("atLeastOnceScenarios")
+  void aRefundFollowsItsChargeOrIsReportedInARunOfFormat10(Scenario scenario) {
+    isFormat10 = true;
+    assertRefundFollowsOrIsReported(Rules.EDITION_3, scenario);
+  }
+
+  @ParameterizedTest
+  @MethodSource("atLeastOnceScenarios")
   void aRefundFollowsItsChargeOrIsReportedInAStoredThreadsRun(Scenario scenario) {
     assertRefundFollowsOrIsReported(Rules.THREADS, scenario);
   }
@@ -208,6 +221,13 @@ class CompensationOrderTest {
           scenario.shape() == Shape.IN_CHILD ? "c" : "w",
           RunWarning.OUTCOME_UNKNOWN,
           "step charge");
+    } else if (rules == Rules.EDITION_3
+        && !isFormat10
+        && scenario.shape() != Shape.FOLLOWED_BY_STEP
+        && scenario.trigger() != Trigger.LOST_RACE) {
+      assertThat(ledger).containsExactly("charge");
+      assertThat(run.warningKinds()).isEmpty();
+      assertThat(status).isEqualTo(RunStatus.COMPLETED);
     } else {
       assertThat(ledger).containsExactly("charge", "refund");
       assertThat(run.warningKinds()).isEmpty();
@@ -266,7 +286,8 @@ class CompensationOrderTest {
   }
 
   @Test
-  void aFinishingAttemptStillTimesOutAndIsNotRetried() {
+  void aRunOfFormat10DoesNotRetryAFinishingAttemptThatTimesOut() {
+    isFormat10 = true;
     RacingCluster run =
         start((context, _) ->
             refundable(
@@ -284,7 +305,8 @@ class CompensationOrderTest {
   }
 
   @Test
-  void aNewOwnerReportsTheAttemptThatItsPredecessorBegan() {
+  void aRunOfFormat10ReportsTheAttemptThatALostOwnerBegan() {
+    isFormat10 = true;
     RacingCluster run =
         start(
             60_000,
@@ -320,9 +342,7 @@ class CompensationOrderTest {
     var _ = run.finish();
 
     String incomplete = RunWarning.COMPENSATION_INCOMPLETE;
-    // The compensation with the timeout may have taken effect.
-    assertThat(run.warningKinds())
-        .isEqualTo(List.of(incomplete, RunWarning.OUTCOME_UNKNOWN, incomplete));
+    assertThat(run.warningKinds()).containsExactly(incomplete, incomplete);
     assertThat(run.warnings("w").toString()).contains("step failRecall", "step charge");
   }
 
@@ -391,7 +411,8 @@ class CompensationOrderTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aSagaThatSucceedsReportsTheStepThatLostARace(boolean finishes) {
+  void aSagaOfFormat10ThatSucceedsReportsTheStepThatLostARace(boolean finishes) {
+    isFormat10 = true;
     RacingCluster run =
         start((context, _) -> {
           Effect<String> charge = finishes ? charge(context).withFinishOnCancel() : charge(context);
@@ -406,7 +427,7 @@ class CompensationOrderTest {
     run.assertResult("expired");
 
     assertThat(ledger).containsExactly("charge");
-    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "saga inside the branch");
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "saga.step");
   }
 
   @Test
@@ -462,7 +483,8 @@ class CompensationOrderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"shielded", "handler", "grandchild"})
-  void aHandledTimeoutIsReportedWhereverItsRefundFollows(String place) {
+  void aRunOfFormat10ReportsAHandledTimeoutWhereverItsRefundFollows(String place) {
+    isFormat10 = true;
     var grandchild = type("grandchild", (context, _) -> giveUpCharging(context));
     var child = type("child", (context, _) -> context.startChild(grandchild, "g", "").result());
     var type =

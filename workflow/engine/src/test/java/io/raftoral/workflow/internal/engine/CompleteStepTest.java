@@ -305,8 +305,8 @@ class CompleteStepTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aCancellationEitherRefusesTheResultOrCompensatesTheStep(boolean cancelsFirst) {
-    cluster.run(type(this::order));
+  void aCancelledRunOfFormat10RefusesTheResultOrCompensatesTheStep(boolean cancelsFirst) {
+    cluster.run(RacingCluster.storedBy010(type(this::order)));
     cluster.racing.propose(new Request.Cancel("w", "c", "stop", false));
     if (cancelsFirst) {
       cluster.racing.commitOnce();

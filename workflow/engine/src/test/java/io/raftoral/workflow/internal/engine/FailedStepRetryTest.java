@@ -307,8 +307,8 @@ class FailedStepRetryTest {
   }
 
   @Test
-  void aKeysAgeCountsFromItsFirstRun() {
-    cluster.run(type(this::checkout));
+  void aKeysAgeCountsFromItsFirstRunInFormat10() {
+    cluster.run(RacingCluster.storedBy010(type(this::checkout)));
     cluster.racing.nodes.runtime.pass(Duration.ofHours(23).toMillis());
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();

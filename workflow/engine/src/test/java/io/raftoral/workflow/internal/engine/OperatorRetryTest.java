@@ -21,12 +21,13 @@ class OperatorRetryTest {
 
   @ParameterizedTest
   @CsvSource({"true, 23", "true, 25", "false, 23", "false, 25"})
-  void aKeyThatGrowsOldBehindAPausedQueueNeedsAttention(boolean waits, int hours) {
+  void aRunOfFormat10IsWarnedIfItsKeyGrowsOldBehindAPausedQueue(boolean waits, int hours) {
     cluster.run(
-        type((context, _) -> {
-          Effect<String> charge = cluster.step(context, "charge").withLimit("bank");
-          return (waits ? charge.thenWait() : charge).call();
-        }));
+        RacingCluster.storedBy010(
+            type((context, _) -> {
+              Effect<String> charge = cluster.step(context, "charge").withLimit("bank");
+              return (waits ? charge.thenWait() : charge).call();
+            })));
     // The wait before the first request does not count.
     passHours(30);
     cluster.client.queues().put("bank", QueueLimits.NONE);

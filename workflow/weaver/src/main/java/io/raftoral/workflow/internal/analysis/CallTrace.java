@@ -305,6 +305,20 @@ record CallTrace(
         trace.steps.shielded(this::callLibrary);
       }
 
+      case "Saga.step" -> {
+        boolean beforeFirstStep = trace.firstStep.isPending();
+        Aliases result = callFunctions(arguments().getFirst(), context, Aliases.NONE);
+        if (arguments().size() > 1) {
+          trace.registersCompensation = true;
+          int stepsBefore = trace.steps.count();
+          trace.steps.shielded(() -> callFunctions(arguments().getLast(), context, result));
+          trace.steps.containTimeouts(stepsBefore);
+        }
+        if (beforeFirstStep) {
+          trace.firstStep.discard();
+        }
+        return result.or(caller.newObject());
+      }
       case "now" -> {
         if (trace.isExact && context.inCondition()) {
           caller.emit(Kind.CLOCK_IN_CONDITION, Target.NONE, shown());

@@ -123,6 +123,19 @@ abstract sealed class AttemptExecution<R extends @Nullable Object>
     return progress.hasReadIdempotencyKey;
   }
 
+  boolean hasReadKey() {
+    return progress.hasReadKey;
+  }
+
+  /** Makes the code fail if it reads its key. */
+  void expireKey() {
+    progress.isKeyExpired = true;
+  }
+
+  boolean hasFailedForItsKey() {
+    return progress.hasRefusedKey && end.thrown != null;
+  }
+
   Map<String, Long> counts() {
     return counts.own();
   }

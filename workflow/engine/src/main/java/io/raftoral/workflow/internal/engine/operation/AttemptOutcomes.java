@@ -1,6 +1,8 @@
 package io.raftoral.workflow.internal.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.v1.WorkflowProto.Doubt;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
@@ -22,6 +24,7 @@ import io.raftoral.workflow.internal.engine.replica.Incarnation;
 import io.raftoral.workflow.internal.engine.replica.WorkflowLog;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.FailureHandling;
+import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import io.raftoral.workflow.internal.wire.Result;
 import java.util.List;
@@ -56,6 +59,9 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   /** The body of that execution, if it is a task. */
   private volatile @Nullable RemoteBody<T> remote;
 
+  /** When the latest execution began; {@link RunHead#NEVER} if there is none. */
+  private volatile long sentMs = RunHead.NEVER;
+
   /** The input shown to operators. Set before the body starts. */
   private volatile byte[] recordedInputJson = Outcome.EffectDone.NO_INPUT;
 
@@ -86,17 +92,32 @@ final class AttemptOutcomes<T extends @Nullable Object> {
               + options.name()
               + " was not run because its return type cannot be deserialized: "
               + unreadable;
-      return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
+      return toOutcome(
+          RetryRules.markNonRetryable(markNoEffect(logFailure(new PayloadException(message))), ""));
     }
     attempt.warnIfKeyMayBeForgotten();
+    // A worker does not report whether it has read the key.
+    if (options.task() != null && attempt.isKeyExpired()) {
+      return holdForExpiredKey();
+    }
     try {
-      return conclude(execute(code, attempt.effectiveTimeoutMs(), permit));
+      BodyExecution<T> execution = execute(code, attempt.effectiveTimeoutMs(), permit);
+      return execution.hasFailedForItsKey() ? holdForExpiredKey() : conclude(execution);
     } finally {
       if (body != null) {
         // Has no effect if the attempt has succeeded or failed.
         body.report(EffectStats.Attempt::ignore);
       }
     }
+  }
+
+  private Outcome holdForExpiredKey() {
+    return toOutcome(
+        new Result.Failure(
+            RetryRules.KEY_EXPIRED,
+            "a request without an answer is over 24 hours old, so its service may have forgotten the key."
+                + " Check the outcome there, and then complete the step, fail it, or confirm a retry",
+            List.of(RetryRules.NO_EFFECT)));
   }
 
   BodyExecution<T> execute(
@@ -108,6 +129,10 @@ final class AttemptOutcomes<T extends @Nullable Object> {
             : new BodyExecution.Remote<>(context, options, attempt, task, limitMs, permit);
     body = execution;
     remote = task;
+    sentMs = context.services().clock().nowMs();
+    if (task == null && attempt.isKeyExpired()) {
+      execution.expireKey();
+    }
     try {
       execution.run(
           options.delivery() == Delivery.AT_LEAST_ONCE ? () -> concludeStuck(execution) : null);
@@ -299,12 +324,25 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     return new Result.Failure(timeout.type(), timeout.message(), timeout.supertypes(), origin);
   }
 
-  Outcome toOutcome(Result result) {
+  Outcome toOutcome(Result ended) {
+    Doubt.Builder doubt = findDoubt(ended);
+    Result result =
+        doubt != null && options.needsAnswer() && ended instanceof Result.Unknown
+            ? new Result.Failure(
+                RetryRules.UNKNOWN,
+                "its outcome is unknown. Check with its service, and then complete or fail the step",
+                List.of())
+            : ended;
     ArgumentFingerprints fingerprints = attempt.number == 1 ? options.argumentFingerprints() : null;
     BodyExecution<T> execution = body;
     Map<String, Long> counterValues = execution == null ? Map.of() : execution.counts();
 
-    FailureHandling handling = result instanceof Result.Failure failure ? handle(failure) : null;
+    FailureHandling handling =
+        result instanceof Result.Failure failure ? handle(failure, doubt) : null;
+    attempt.doubt = doubt == null ? null : doubt.build();
+    if (doubt != null) {
+      branch.journal().annotateNext(EntryNotes.newBuilder().setDoubt(doubt).build());
+    }
     RemoteBody<T> task = remote;
     return new Outcome.EffectDone(
         options.name(),
@@ -319,10 +357,51 @@ final class AttemptOutcomes<T extends @Nullable Object> {
         task == null ? "" : task.worker());
   }
 
-  private FailureHandling handle(Result.Failure failure) {
+  /** Returns the doubt in which an attempt's result leaves its step, or null. */
+  private Doubt.@Nullable Builder findDoubt(Result result) {
+    if (result instanceof Result.Value || options.leavesNothing() || !attempt.resolvesDoubt()) {
+      return null;
+    }
+    BodyExecution<T> execution = body;
+    FailureFacts failure = result instanceof Result.Failure thrown ? rules.factsOf(thrown) : null;
+    DoubtFacts facts =
+        new DoubtFacts(
+            options,
+            failure,
+            attempt.mayHaveTakenEffect(),
+            execution != null && options.task() == null && execution.hasReadKey(),
+            attempt.isInSaga());
+    if (!facts.isInDoubt()) {
+      return null;
+    }
+    long sinceMs =
+        Math.min(attempt.unansweredSinceMs(), facts.isUnanswered() ? sentMs : RunHead.NEVER);
+    // A step that polls may ask for retries for days.
+    boolean mayExpire = sinceMs != RunHead.NEVER && (failure == null || !failure.isPoll());
+    return Doubt.newBuilder().setSinceMs(mayExpire ? sinceMs : 0).setPursuit(attempt.pursuit());
+  }
+
+  /** Applies the retry policy, unless that would end a step which needs an operator. */
+  private FailureHandling handle(Result.Failure failure, Doubt.@Nullable Builder doubt) {
+    FailureHandling handling = applyPolicy(failure, doubt != null);
+    boolean isExpired = failure.type().equals(RetryRules.KEY_EXPIRED);
+    if (doubt == null || !isExpired && (!options.needsAnswer() || RetryRules.wasNeverRun(failure))) {
+      return handling;
+    }
+    doubt.setOverridesPolicy(true);
+    boolean retries = !isExpired && RetryRules.retries(handling, context.services().clock()::nowMs);
+    return new FailureHandling(
+        retries ? handling.backoffMs() : FailureHandling.UNLIMITED,
+        FailureHandling.NO_DEADLINE,
+        handling.rebuildable(),
+        handling.call());
+  }
+
+  private FailureHandling applyPolicy(Result.Failure failure, boolean isInDoubt) {
     boolean rebuildable = rules.canRebuild(failure);
     FailedCall call = failedCall(failure);
     if (options.mayGiveUpAfter(attempt.number)
+        && !isInDoubt
         && !attempt.mayHaveTakenEffect()
         && !rules.factsOf(failure).mayTakeEffectLater(options.thenWait())) {
       return new FailureHandling(
@@ -430,7 +509,10 @@ final class AttemptOutcomes<T extends @Nullable Object> {
       return failure;
     }
     Result verified = verify();
-    return verified instanceof Result.Unknown || isRuledOut(verified) ? failure : verified;
+    if (isRuledOut(verified)) {
+      return markNoEffect((Result.Failure) failure);
+    }
+    return verified instanceof Result.Unknown ? failure : verified;
   }
 
   private static boolean isRuledOut(Result verified) {
@@ -442,7 +524,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   }
 
   private Result warnAboutFailure(Result.Failure failure) {
-    if (!options.leavesNothing()) {
+    if (!options.leavesNothing() && !options.needsAnswer()) {
       context.ledger().onStepFailing(context.work(), options.subject(false), Cause.UNVERIFIED);
     }
     return failure;

@@ -54,9 +54,10 @@ abstract sealed class BodyExecution<T extends @Nullable Object> extends AttemptE
     startTimer();
     if (options.platformThread()
         || attempt.handlesSignals()
+        || attempt.number() > 1 && branch.turn() != null
         || !branch.path().equals(BranchPath.MAIN)) {
       // A stuck body on the branch's thread forces a rebuild of the run. That must not affect
-      // other branches.
+      // other branches. Only a separate thread sees the variables as they were at the call.
       runCodeOnSeparateThread(effect, options.platformThread());
     } else {
       runCode(effect);

@@ -5,6 +5,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchScope;
+import io.raftoral.workflow.internal.engine.replica.ChildWork.ChildEnd;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
@@ -63,8 +64,11 @@ final class ChildWait implements Branch.AwaitedEvent {
   @Override
   public boolean defersCancel() {
     RunInfo child = reader.info(id);
-    if (child == null || !parent.isParentOf(child) || hasFinished(reader.head(child))) {
+    if (child == null || !parent.isParentOf(child)) {
       return false;
+    }
+    if (hasFinished(reader.head(child))) {
+      return cancelledWithParentMs(child) != NOT_CANCELLED && hasOutlastedCancel();
     }
     long cancelledMs = cancelledWithParentMs(child);
     if (cancelledMs == NOT_CANCELLED) {
@@ -139,7 +143,9 @@ final class ChildWait implements Branch.AwaitedEvent {
     if (!hasFinished(head)) {
       return null;
     }
-    if (cancelledWithParentMs(child) != NOT_CANCELLED && !scope.cancellation().isCleaningUp()) {
+    if (cancelledWithParentMs(child) != NOT_CANCELLED
+        && !scope.cancellation().isCleaningUp()
+        && !hasOutlastedCancel()) {
       // The store is ahead of the run's notifications. The next notification delivers the parent's
       // cancellation. The workflow code must see that cancellation, rather than the end of the
       // child that it caused.
@@ -148,6 +154,16 @@ final class ChildWait implements Branch.AwaitedEvent {
     Result result = reader.result(child, head);
 
     return new Outcome.ChildEnded(id, result, head.status());
+  }
+
+  /** Whether the run's cancellation came too late for the child, whose result then counts. */
+  private boolean hasOutlastedCancel() {
+    if (!context.has(RecordedRule.SAGAS_RESOLVE_DOUBT)
+        || scope.cancellation().isOwnCancelPending()) {
+      return false;
+    }
+    ChildEnd end = context.branch().incarnation().ledger().children().endOf(id);
+    return end == ChildEnd.IGNORED_CANCEL || end == ChildEnd.NOT_CANCELLED;
   }
 
   private long cancelledWithParentMs(RunInfo child) {

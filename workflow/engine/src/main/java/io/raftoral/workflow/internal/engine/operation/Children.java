@@ -37,6 +37,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -54,6 +55,8 @@ final class Children {
 
   /** Marks a start that is repeated once the previous child with that ID has ended. */
   private static final String POSTPONED = "POSTPONED";
+
+  private static final String STOPPED_REASON = "the branch that started this child was cancelled";
 
   private static final long MIN_ROLLOUT_PAUSE_MS = 20;
   private static final long MAX_ROLLOUT_PAUSE_MS = 1_000;
@@ -231,7 +234,7 @@ final class Children {
                 "the wait for child \""
                     + id
                     + "\" was cancelled, and the run ended before the child; check whether its work must be undone."
-                    + " Start it in a saga, after registering its compensation"));
+                    + " Await it with saga.step, and pass its compensation"));
     boolean wereAllCancelled = context.wasCancelled();
     unawaited.entrySet().stream()
         .filter(child ->
@@ -286,10 +289,14 @@ final class Children {
         context.has(RecordedRule.RACES_END_CHILDREN)
             ? openByBranch.get(branch)
             : openByBranch.remove(branch);
+    boolean isLost =
+        context.has(RecordedRule.SAGAS_RESOLVE_DOUBT)
+            && context.branch().cancellation().hasLostRaceInSaga()
+            && !context.branch().sagas().hasUndo();
     for (String id : open == null ? List.<String>of() : List.copyOf(open)) {
       if (!context.has(RecordedRule.RACES_END_CHILDREN)
           || unawaited.getOrDefault(id, Unawaited.CANCELLED) != Unawaited.CANCELLED) {
-        tryCancel(id, "the branch that started this child was cancelled");
+        tryCancel(id, isLost ? BranchCancellation.LOST_CHILD_REASON : STOPPED_REASON);
         warnIfInCleanup(id);
       }
     }
@@ -612,27 +619,33 @@ final class Children {
     public O result() {
       Outcome.ChildEnded known = cachedOutcome;
       if (known == null) {
+        Branch branch = context.branch();
+        branch.sagas().onStep();
+        boolean isLate = true;
         try {
           known = (Outcome.ChildEnded) awaitEnd(id, RunHead.NEVER);
+          isLate =
+              branch.cancellation().pendingCancel() != null
+                  && context.ledger().children().endOf(id) == ChildEnd.IGNORED_CANCEL;
         } catch (WorkflowCancelledException cancelled) {
           // The children must not keep working while the branch compensates.
-          if (context.branch().cancellation().hasObservedCancel(ForkJoin.LOST_RACE_REASON)) {
+          if (branch.cancellation().hasObservedCancel(ForkJoin.LOST_RACE_REASON)) {
             cancelOpen();
           } else if (isOfHandler
-              || context
-                  .branch()
-                  .cancellation()
-                  .hasObservedCancel(ForkJoin.HANDLER_FAILED_REASON)) {
+              || branch.cancellation().hasObservedCancel(ForkJoin.HANDLER_FAILED_REASON)) {
             givenUpByHandlers.add(id);
           }
-          throw cancelled;
+          known = resultForUndo().orElseThrow(() -> cancelled);
         } catch (ContinueAsNew byHandler) {
           givenUpByHandlers.add(id);
-          throw byHandler;
+          known = resultForUndo().orElseThrow(() -> byHandler);
+          branch.handlerFailures().addHandlerFailure(byHandler);
         }
         openInCleanup.remove(id);
         openInOlderRun.remove(id);
-        context.ledger().onChildResult(context.work(), id, known.result() instanceof Result.Value);
+        context
+            .ledger()
+            .onChildResult(context.work(), id, known.result() instanceof Result.Value, isLate);
         Set<String> open = openByBranch.get(context.branch().path());
         if (open != null) {
           open.remove(id);
@@ -658,6 +671,26 @@ final class Children {
                 failure.message()));
       }
       return new ResultCodec<O>(context, "child", id, resultType).decodeOrThrow(known.result());
+    }
+
+    /** Stops a child that has an undo, and returns its end if it completes nevertheless. */
+    private Optional<Outcome.ChildEnded> resultForUndo() {
+      BranchSagas sagas = context.branch().sagas();
+      if (!sagas.hasUndo()) {
+        return Optional.empty();
+      }
+      Outcome.ChildEnded end =
+          sagas.runWithShield(() -> {
+            if (unawaited.get(id) == Unawaited.RUNNING) {
+              tryCancel(id, STOPPED_REASON);
+            }
+            return (Outcome.ChildEnded) awaitEnd(id, RunHead.NEVER);
+          });
+      if (end.result() instanceof Result.Value) {
+        return Optional.of(end);
+      }
+      context.ledger().onChildResult(context.work(), id, false, true);
+      return Optional.empty();
     }
 
     @Override

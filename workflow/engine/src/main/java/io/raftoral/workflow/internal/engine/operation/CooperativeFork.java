@@ -195,7 +195,16 @@ final class CooperativeFork<T extends @Nullable Object> {
 
       thrown = failed;
     }
-    if (decidedBy != ForkJoin.NO_DECIDING_BRANCH) {
+    if (thrown == null && beatsTimer(branch)) {
+      decidedBy = index;
+      failure = null;
+      reported = branch.scope();
+      if (parent.cancellation().pendingCancel() == null) {
+        context.ledger().onTimerBeaten(context.work());
+      }
+    }
+    boolean isOverruled = decidedBy != ForkJoin.NO_DECIDING_BRANCH && decidedBy != index;
+    if (isOverruled) {
       context.children().cancelOpen();
       ForkJoin.warnIfRetryAbandoned(branch, join);
       // Otherwise the parent is unwound, and an enclosing saga or race waits for the children.
@@ -207,8 +216,8 @@ final class CooperativeFork<T extends @Nullable Object> {
       }
     }
     context.children().passOpenTo(parent);
-    boolean lostRace = join != Outcome.Join.ALL && decidedBy != ForkJoin.NO_DECIDING_BRANCH;
-    if (decidedBy != ForkJoin.NO_DECIDING_BRANCH && joinEnd() == JoinEnd.ALL_FAILED) {
+    boolean lostRace = join != Outcome.Join.ALL && isOverruled;
+    if (isOverruled && joinEnd() == JoinEnd.ALL_FAILED) {
       context.ledger().onSiblingStopped(context.work());
     }
     if (join == Outcome.Join.ANY && thrown == null && !lostRace) {
@@ -228,6 +237,15 @@ final class CooperativeFork<T extends @Nullable Object> {
       parent.scope().markerAnswers().addAll(itemAnswers);
       parent.requireTurn().interruptWait();
     }
+  }
+
+  /** Whether a branch that has returned takes the win from a timer that fired during its step. */
+  private boolean beatsTimer(Branch branch) {
+    return join != Outcome.Join.ALL
+        && decidedBy != ForkJoin.NO_DECIDING_BRANCH
+        && reported != null
+        && branch.scope().standing().beats(reported.standing())
+        && context.has(RecordedRule.STEPS_BEAT_TIMERS);
   }
 
   private JoinEnd joinEnd() {
@@ -257,6 +275,9 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (decides) {
       decidedBy = index;
       decidedBeforeParentCancel = !parent.cancellation().isOwnCancelPending();
+      if (join != Outcome.Join.ALL && !branch.cancellation().hasObservedCancel()) {
+        open.values().forEach(loser -> loser.cancellation().markLostRace());
+      }
       cancelOpenBranches(ForkJoin.LOST_RACE_REASON);
     }
     startBranches();

@@ -1,9 +1,11 @@
 package io.raftoral.workflow.internal.engine.operation;
 
+import io.raftoral.proto.v1.WorkflowProto.Doubt;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.internal.base.InheritedVariables;
@@ -18,10 +20,10 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
+import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.weave.ExceptionRebuilder;
 import io.raftoral.workflow.internal.wire.Result;
 import io.raftoral.workflow.internal.wire.WarningCodec;
-import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -38,9 +40,6 @@ import org.jspecify.annotations.Nullable;
  * happens regardless. No further messages are handled until then.
  */
 final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttempt {
-  /** How long common payment providers remember a key at least. */
-  private static final long KEY_LIFETIME_MS = Duration.ofHours(24).toMillis();
-
   final int number;
 
   /** The deadline for all attempts, on the group clock. */
@@ -82,6 +81,15 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** Whether an earlier attempt may have taken effect. Set before the attempt is performed. */
   boolean followsDoubt;
 
+  /** Whether an operator has confirmed that the step may take effect twice. Set likewise. */
+  boolean isConfirmed;
+
+  /** The doubt that the preceding attempt or run has recorded, or null. */
+  final @Nullable Doubt earlierDoubt;
+
+  /** The doubt that this attempt's entry records, or null. */
+  volatile @Nullable Doubt doubt;
+
   private @Nullable FailureHandling handling;
 
   /** The JSON that an operator has supplied instead of the body's result; otherwise null. */
@@ -112,15 +120,10 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** Creates the attempt that follows {@code previous}, at the branch's next position. */
   EffectAttempt(
       EffectAttempt<T> previous,
+      long deadlineMs,
       Operation.FailedAttempts failing,
       Result.@Nullable Failure previousFailure) {
-    this(
-        previous.context,
-        previous.options,
-        previous.deadlineMs,
-        previous,
-        failing,
-        previousFailure);
+    this(previous.context, previous.options, deadlineMs, previous, failing, previousFailure);
   }
 
   private EffectAttempt(
@@ -160,7 +163,16 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
         context.signals().canRunHandlers()
             ? context.incarnation.handlerGate().acceptedBy(branch)
             : Set.of();
-    variables = branch.turn() == null ? null : branch.scope().captureInheritedVariables();
+    earlierDoubt =
+        previous != null
+            ? previous.doubt
+            : doubtedSinceMs == RunHead.NEVER
+                ? null
+                : Doubt.newBuilder().setSinceMs(doubtedSinceMs).build();
+    variables =
+        previous != null && context.has(RecordedRule.ONE_REQUEST_PER_STEP)
+            ? previous.variables
+            : branch.turn() == null ? null : branch.scope().captureInheritedVariables();
     codec =
         new ResultCodec<>(
             context, "effect", options.name(), options.type(), options.task() != null);
@@ -251,6 +263,63 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     return followsDoubt || inheritsKey() || branch.effects().mayRepeatAttempt();
   }
 
+  /** Whether the run's entries record the doubts of its steps. */
+  boolean resolvesDoubt() {
+    return context.has(RecordedRule.SAGAS_RESOLVE_DOUBT);
+  }
+
+  boolean isInSaga() {
+    return branch.incarnation().ledger().isEnclosed(branch.sagas().work());
+  }
+
+  /** Which cancellations wait for the step while it is in doubt. Only the owner may ask. */
+  Doubt.Pursuit pursuit() {
+    if (!options.isPursuable() || !isInSaga()) {
+      return Doubt.Pursuit.PURSUIT_NONE;
+    }
+    if (options.needsAnswer()) {
+      return Doubt.Pursuit.PURSUIT_ALWAYS;
+    }
+    return options.rejectsLateRequests()
+            && context.ledger().isNextStepCovered(branch.sagas().work())
+        ? Doubt.Pursuit.PURSUIT_NONE
+        : Doubt.Pursuit.PURSUIT_UNLESS_RACE_IS_LOST;
+  }
+
+  /** Whether the step's queue shows that a lost owner was still waiting, or would be. */
+  private boolean isWaitingForPermit() {
+    QueueEntry entry = options.queueEntry();
+    StateReader reader = context.services().reader();
+    return entry != null
+        && (reader.hasParkedWaiter(context.info(), entry.queue(), options.name())
+            || reader.isQueuePaused(entry.queue()));
+  }
+
+  /** When an unanswered request was first sent before this execution. Only the owner knows. */
+  long unansweredSinceMs() {
+    long earlierMs =
+        earlierDoubt == null || earlierDoubt.getSinceMs() == 0 || isConfirmed
+            ? RunHead.NEVER
+            : earlierDoubt.getSinceMs();
+    // Under a lost owner, an attempt that needs a permit or a worker may have waited for days.
+    boolean mayBeSent =
+        branch.effects().mayRepeatAttempt()
+            && options.queueEntry() == null
+            && options.task() == null
+            && (previousFailure == null
+                || !new FailureFacts(previousFailure, options.retry()).isPoll());
+    return mayBeSent ? Math.min(earlierMs, sinceMs) : earlierMs;
+  }
+
+  /** Whether the called service may have forgotten a request that it has carried out. */
+  boolean isKeyExpired() {
+    return resolvesDoubt()
+        && options.delivery() == Delivery.AT_LEAST_ONCE
+        && !options.leavesNothing()
+        && context.services().clock().nowMs() - DoubtFacts.KEY_LIFETIME_MS >= unansweredSinceMs()
+        && !DoubtFacts.outlastsKeys(options);
+  }
+
   @Override
   public String description() {
     return "attempt " + number + " of effect " + options.name();
@@ -326,6 +395,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
             options.finishOnCancel(),
             options.readOnly(),
             supplied != null,
+            () -> isWaitingForPermit() ? Doubt.Pursuit.PURSUIT_NONE : pursuit(),
             beforeRecording);
     Outcome.EffectDone done;
     try {
@@ -338,6 +408,8 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     }
     branch.journal().blocker().blockIfPostponed();
     notes = branch.journal().lastNotes();
+    doubt = notes.hasDoubt() ? notes.getDoubt() : null;
+    branch.cancellation().setPursuit(notes.getDoubt().getPursuit());
     outcomePosition = branch.journal().position();
     outcomeMs = branch.journal().replayedEntryMs();
     mayHaveRunEarlier = branch.effects().wasInFlight(position);
@@ -444,9 +516,11 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
       return outcomes.toOutcome(Result.UNKNOWN);
     }
     boolean oldKeyIsInDoubt = isOldKeyInDoubt();
+    boolean mayRunTwice =
+        options.delivery() == Delivery.AT_MOST_ONCE && earlierDoubt != null && !isConfirmed;
     // A body that has returned is never run again.
     Outcome outcome =
-        previousFailure != null && previousFailure.isA(RetryRules.RETURNED)
+        previousFailure != null && (previousFailure.isA(RetryRules.RETURNED) || mayRunTwice)
             ? outcomes.toOutcome(previousFailure)
             : new AttemptRunner<>(context, options, this, outcomes).run();
     if (supplied != null) {
@@ -513,7 +587,8 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
 
   /** Called when the body is about to run, which a paused queue can delay for any time. */
   void warnIfKeyMayBeForgotten() {
-    if (context.services().clock().nowMs() - KEY_LIFETIME_MS >= doubtedSinceMs
+    if (context.services().clock().nowMs() - DoubtFacts.KEY_LIFETIME_MS >= doubtedSinceMs
+        && !resolvesDoubt()
         && !options.leavesNothing()) {
       context.warn(
           RunWarning.OUTCOME_UNKNOWN,

@@ -10,6 +10,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.internal.base.LibraryStep;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.operation.EffectOptions.KeyScope;
+import io.raftoral.workflow.internal.engine.replica.BranchEffects;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import io.raftoral.workflow.internal.weave.ExceptionRebuilder;
@@ -293,6 +294,20 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
         arguments != null
             ? arguments.apply(context.branch().incarnation().host().code().fingerprint())
             : null;
+    boolean resolvesDoubt = hasDefaults && context.has(RecordedRule.SAGAS_RESOLVE_DOUBT);
+    boolean mayFinish = hasDefaults && !readOnly && cancellationWaitMs == 0;
+    boolean finishes =
+        finishOnCancel != null ? finishOnCancel : mayFinish && timeoutMs != NO_LIMIT;
+    long stopWaitMs = cancellationWaitMs;
+    if (resolvesDoubt
+        && mayFinish
+        && finishOnCancel == null
+        && timeoutMs == NO_LIMIT
+        && context.ledger().isEnclosed(context.work())) {
+      // A total timeout limits the attempt too, but a heartbeat does not.
+      finishes = heartbeatTimeoutMs == NO_LIMIT;
+      stopWaitMs = finishes ? 0 : BranchEffects.UNTIL_BODY_ENDS;
+    }
     return new EffectRetries<>(
             context,
             new EffectOptions<T>(
@@ -308,10 +323,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 timeoutMs,
                 totalTimeoutMs,
                 heartbeatTimeoutMs,
-                cancellationWaitMs,
-                finishOnCancel != null
-                    ? finishOnCancel
-                    : hasDefaults && !readOnly && timeoutMs != NO_LIMIT && cancellationWaitMs == 0,
+                stopWaitMs,
+                finishes,
                 queueEntry,
                 verifier,
                 noOp,
@@ -321,7 +334,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 keyScope(isLocalStep),
                 hasDefaults,
                 hasDefaultRetry,
-                delaysUpdate && !isBrief))
+                delaysUpdate && !isBrief,
+                resolvesDoubt && finishes && !readOnly,
+                resolvesDoubt && !readOnly && context.branch().sagas().hasUndo()))
         .call();
   }
 

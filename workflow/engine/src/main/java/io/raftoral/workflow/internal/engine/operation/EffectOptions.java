@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * @param hasDefaultRetry whether the code states no retry policy, and {@code retry} is the default
  * @param givesUpUnlessInDoubt whether an update's caller waits, so that the step fails early if no
  *     attempt can have taken effect
+ * @param isPursuable whether the declarations let a saga retry the step after a cancellation
+ * @param needsAnswer whether the step's compensation needs its result, so that it waits for an
+ *     operator instead of ending in doubt
  */
 record EffectOptions<T extends @Nullable Object>(
     String name,
@@ -48,7 +51,9 @@ record EffectOptions<T extends @Nullable Object>(
     KeyScope keyScope,
     boolean verifiesAllFailures,
     boolean hasDefaultRetry,
-    boolean givesUpUnlessInDoubt) {
+    boolean givesUpUnlessInDoubt,
+    boolean isPursuable,
+    boolean needsAnswer) {
   /** The attempts of a step for which the caller of an update is waiting, unless it is in doubt. */
   static final RetryPolicy UPDATE_RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
 

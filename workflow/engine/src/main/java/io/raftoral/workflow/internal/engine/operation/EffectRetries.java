@@ -1,6 +1,7 @@
 package io.raftoral.workflow.internal.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.v1.WorkflowProto.Doubt;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.workflow.Delivery;
@@ -10,6 +11,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.internal.base.LibraryStep;
 import io.raftoral.workflow.internal.base.Texts;
+import io.raftoral.workflow.internal.engine.replica.BranchCancellation;
 import io.raftoral.workflow.internal.engine.replica.BranchSagas;
 import io.raftoral.workflow.internal.engine.replica.Cause;
 import io.raftoral.workflow.internal.engine.replica.ContinueAsNew;
@@ -22,7 +24,6 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.internal.weave.ExceptionRebuilder;
 import io.raftoral.workflow.internal.wire.Result;
 import java.time.Instant;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -47,6 +48,9 @@ final class EffectRetries<T extends @Nullable Object> {
 
   private boolean hasSucceeded;
 
+  /** Whether only a limit of the retry policy can have ended the step after its last failure. */
+  private boolean isAtLimit;
+
   /** Whether the run's memory estimate includes this call's retry. */
   private boolean isCharged;
 
@@ -61,6 +65,8 @@ final class EffectRetries<T extends @Nullable Object> {
 
   T call() {
     context.recordDeferredCheckpoint();
+    context.branch().scope().checkNotNested();
+    context.branch().sagas().onStep();
     return context.scheduler().<T>callEffect(options.delivery(), this::runAndReportFailure);
   }
 
@@ -84,6 +90,7 @@ final class EffectRetries<T extends @Nullable Object> {
       }
       throw ended;
     } finally {
+      context.branch().cancellation().setPursuit(Doubt.Pursuit.PURSUIT_NONE);
       if (isCharged) {
         context.incarnation.chargeRetry(false);
       }
@@ -91,6 +98,10 @@ final class EffectRetries<T extends @Nullable Object> {
   }
 
   private void reportFailure(boolean wasStopped) {
+    if (!wasStopped && mayBeHandled()) {
+      context.ledger().onStepGaveUp(context.work(), options.subject(false));
+      return;
+    }
     boolean hasGivenUp = doubt == Cause.FAILED || doubt == Cause.UNKNOWN;
     // A library handles the failures of its steps, and the application cannot declare them.
     boolean isExpected = hasGivenUp && !wasStopped && options.body() instanceof LibraryStep;
@@ -101,6 +112,14 @@ final class EffectRetries<T extends @Nullable Object> {
             options.subject(isExpected),
             hasGivenUp && wasStopped ? Cause.STOPPED : doubt,
             notes);
+  }
+
+  /** Whether the step has only reached its own limit, which code outside sagas may expect. */
+  private boolean mayBeHandled() {
+    return isAtLimit
+        && doubt == Cause.FAILED
+        && !(options.body() instanceof LibraryStep)
+        && !context.ledger().isEnclosed(context.work());
   }
 
   /** Reports a step that gives up. Code that is being stopped records further entries anyway. */
@@ -114,19 +133,13 @@ final class EffectRetries<T extends @Nullable Object> {
     }
     FailureHandling handling = done.handling();
     if (done.result() instanceof Result.Unknown
-        || handling != null && !retries(handling, context.services().clock()::nowMs)) {
+        || handling != null && !RetryRules.retries(handling, context.services().clock()::nowMs)) {
       noteDoubt(attempt, done.result());
-      if (doubt == Cause.FAILED || doubt == Cause.UNKNOWN) {
+      if ((doubt == Cause.FAILED || doubt == Cause.UNKNOWN) && !mayBeHandled()) {
         Work.Subject step = options.subject(options.body() instanceof LibraryStep);
         context.ledger().onStepFailing(context.work(), step, doubt);
       }
     }
-  }
-
-  private static boolean retries(FailureHandling handling, LongSupplier nowMs) {
-    return handling.allowsRetry()
-        && (handling.deadlineMs() == FailureHandling.NO_DEADLINE
-            || nowMs.getAsLong() + handling.backoffMs() < handling.deadlineMs());
   }
 
   private Result perform(EffectAttempt<T> attempt) {
@@ -146,6 +159,10 @@ final class EffectRetries<T extends @Nullable Object> {
       noteDoubt(attempt, result);
       context.branch().handlerFailures().throwIfPreempted();
     }
+    BranchCancellation cancellation = context.branch().cancellation();
+    if (attempt.doubt == null && !cancellation.isShielded() && !cancellation.isOwnCancelPending()) {
+      context.ledger().onFailuresHandled(context.work());
+    }
     return result;
   }
 
@@ -155,6 +172,21 @@ final class EffectRetries<T extends @Nullable Object> {
       return;
     }
     FailureFacts facts = rules.factsOf(failure);
+    if (!attempt.resolvesDoubt()) {
+      inferDoubt(attempt, facts);
+    } else if (attempt.doubt == null) {
+      doubt = null;
+    } else if (options.delivery() == Delivery.AT_LEAST_ONCE) {
+      doubt = Cause.FAILED;
+      isAtLimit = !facts.isRejection() && !failure.isA(RetryRules.RETURNED);
+    } else {
+      boolean hasWarned = !options.needsAnswer() && DoubtFacts.isUnverified(options, facts);
+      doubt = hasWarned ? Cause.UNVERIFIED : Cause.UNKNOWN;
+    }
+  }
+
+  /** The entries of a stored run record no doubt. */
+  private void inferDoubt(EffectAttempt<T> attempt, FailureFacts facts) {
     // A refused connection rules out only this node's execution of the attempt.
     boolean mayTakeEffect =
         facts.mayTakeEffectLater(options.thenWait())
@@ -166,10 +198,7 @@ final class EffectRetries<T extends @Nullable Object> {
         attempt.markDoubtful(facts);
       }
     }
-    if (!facts.hadNoEffect()
-        && new AttemptFacts(AttemptFacts.Body.FAILED, false, false, facts)
-            .verdict(options.delivery(), options.verifiesAllFailures())
-            .isUnverifiedFailure()) {
+    if (DoubtFacts.isUnverified(options, facts)) {
       doubt = Cause.UNVERIFIED;
     }
   }
@@ -190,7 +219,9 @@ final class EffectRetries<T extends @Nullable Object> {
         if (result instanceof Result.Failure failure) {
           checkRebuildable(attempt, failure);
         }
-        T value = attempt.codec.decodeOrThrow(result);
+        boolean isUnknown =
+            result instanceof Result.Failure failure && failure.type().equals(RetryRules.UNKNOWN);
+        T value = attempt.codec.decodeOrThrow(isUnknown ? Result.UNKNOWN : result);
         if (!attempt.ranHere()) {
           runNoOp(value);
         }
@@ -207,7 +238,7 @@ final class EffectRetries<T extends @Nullable Object> {
   private @Nullable EffectAttempt<T> awaitNextAttempt(
       EffectAttempt<T> failed, Result.Failure failure) {
     FailureHandling handling = recordedOrCurrentHandling(failed, failure);
-    if (!retries(handling, this::nowMs)) {
+    if (!RetryRules.retries(handling, this::nowMs)) {
       return null;
     }
     if (!isCharged) {
@@ -219,6 +250,7 @@ final class EffectRetries<T extends @Nullable Object> {
     Operation.FailedAttempts failing =
         new Operation.FailedAttempts(
             failed.number, sinceMs, context.services().sealOrRedact(error));
+    boolean asksForResult = overridesPolicy(failed) && handling.awaitsOperator();
     long dueMs = context.setTimer(handling.backoffMs());
     Outcome.TimerFired end =
         context
@@ -231,13 +263,19 @@ final class EffectRetries<T extends @Nullable Object> {
                 offered -> {
                   failed.codec.checkSupplied(offered.getValue().toByteArray());
                   return offered.toBuilder()
-                      .setInDoubt(doubt != null && !options.readOnly())
+                      .setInDoubt(doubt != null && !options.readOnly() && !asksForResult)
                       .build();
                 });
     if (end.action() == StepAction.STEP_ACTION_FAIL) {
+      isAtLimit = false;
       return null;
     }
-    EffectAttempt<T> next = new EffectAttempt<>(failed, failing, failure);
+    long deadlineMs =
+        asksForResult && failed.deadlineMs != EffectCall.NO_LIMIT
+            ? end.atMs() + options.totalTimeoutMs()
+            : failed.deadlineMs;
+    EffectAttempt<T> next = new EffectAttempt<>(failed, deadlineMs, failing, failure);
+    next.isConfirmed = end.action() == StepAction.STEP_ACTION_REPEAT;
     next.followsDoubt = doubt != null;
     if (end.supplied() != null) {
       next.supply(end.supplied().getValue().toByteArray());
@@ -255,6 +293,9 @@ final class EffectRetries<T extends @Nullable Object> {
   private FailureHandling recordedOrCurrentHandling(
       EffectAttempt<T> failed, Result.Failure failure) {
     FailureHandling recorded = failed.handling();
+    if (recorded != null && overridesPolicy(failed)) {
+      return recorded;
+    }
     FailureHandling current =
         rules.applyRetryPolicy(
             failed.number,
@@ -280,6 +321,10 @@ final class EffectRetries<T extends @Nullable Object> {
       failed.onToleratedDifference(describe(recorded), describe(current));
     }
     return recorded;
+  }
+
+  private static boolean overridesPolicy(EffectAttempt<?> failed) {
+    return failed.notes().getDoubt().getOverridesPolicy();
   }
 
   private boolean wasRetried(EffectAttempt<T> failed) {

@@ -120,6 +120,20 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
         || isConnectError();
   }
 
+  /** Whether only a refused connection suggests that the attempt has changed nothing. */
+  boolean isOnlyRefused() {
+    return hadNoEffect() && !provesNotExecuted() && !failure.isA(RetryRules.NO_EFFECT);
+  }
+
+  /** Whether the service has refused the request, as opposed to the network or the engine. */
+  boolean isAnswer() {
+    return isRejection() && !hasIoCause() && !isLostReply() && !failure.isA(RetryRules.NO_EFFECT);
+  }
+
+  boolean isPoll() {
+    return failure.isA(RetryLaterException.class.getName());
+  }
+
   /** Whether a cause is an I/O error other than a file system's refusal. */
   boolean hasNetworkCause() {
     return causes()

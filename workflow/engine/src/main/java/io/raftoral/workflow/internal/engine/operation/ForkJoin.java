@@ -4,6 +4,7 @@ import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.internal.engine.replica.Branch;
+import io.raftoral.workflow.internal.engine.replica.BranchCancellation;
 import io.raftoral.workflow.internal.engine.replica.BranchSagas;
 import io.raftoral.workflow.internal.engine.replica.Operation;
 import io.raftoral.workflow.internal.engine.replica.ThreadFork;
@@ -24,7 +25,7 @@ public record ForkJoin(BranchScheduler scheduler) {
   /** The maximum number of branches in one fork. */
   static final int MAX_BRANCHES = 10_000;
 
-  public static final String LOST_RACE_REASON = "another branch was decisive";
+  public static final String LOST_RACE_REASON = BranchCancellation.JOIN_REASON;
   public static final String HANDLER_FAILED_REASON =
       "a signal's handler has failed in the branch above";
   public static final int NO_DECIDING_BRANCH = ThreadFork.NO_DECIDING_BRANCH;

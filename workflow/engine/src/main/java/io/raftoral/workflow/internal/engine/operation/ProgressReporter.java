@@ -67,7 +67,14 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
 
   private volatile @Nullable String unreadableResult;
   private volatile boolean bodyMayRecover;
+  private volatile boolean isPeeking;
   volatile boolean hasReadIdempotencyKey;
+  volatile boolean hasReadKey;
+
+  /** Whether reading a key ends the attempt before it can send a request with that key. */
+  volatile boolean isKeyExpired;
+
+  volatile boolean hasRefusedKey;
 
   /**
    * Creates the progress of an attempt that has not reported yet.
@@ -102,16 +109,31 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   }
 
   @Override
-  public void onIdempotencyKeyRead() {
-    hasReadIdempotencyKey = true;
+  public void onKeyRead(boolean isIdempotencyKey) {
+    if (isPeeking) {
+      return;
+    }
+    if (isKeyExpired) {
+      hasRefusedKey = true;
+      throw new IllegalStateException("the called service may have forgotten this step's key");
+    }
+    hasReadKey = true;
+    if (isIdempotencyKey) {
+      hasReadIdempotencyKey = true;
+    }
   }
 
   @Override
-  public String peek(Supplier<String> idempotencyKey) {
-    boolean wasRead = hasReadIdempotencyKey;
-    String key = idempotencyKey.get();
-    hasReadIdempotencyKey = wasRead;
-    return key;
+  public void onKeyStored() {
+    isKeyExpired = false;
+  }
+
+  @Override
+  public String peek(Supplier<String> key) {
+    isPeeking = true;
+    String read = key.get();
+    isPeeking = false;
+    return read;
   }
 
   private EngineRuntime runtime() {

@@ -14,6 +14,7 @@ import io.raftoral.workflow.internal.wire.TaskProtocol;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,12 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
    * verifier. Only warnings read it.
    */
   static final String NO_EFFECT = "io.raftoral.workflow.NoEffect";
+
+  /** The type of the failure of an attempt that was not sent, because its key may have expired. */
+  static final String KEY_EXPIRED = "io.raftoral.workflow.KeyExpired";
+
+  /** The type of the failure that stands for an unknown outcome while its step waits. */
+  static final String UNKNOWN = "io.raftoral.workflow.UnknownOutcome";
 
   private static final double MAX_HASH = 0xFFFF_FFFFL;
 
@@ -79,6 +86,18 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     }
     return new FailureHandling(
         Math.max(backoffMs, requestedDelayMs(failure)), deadlineMs, rebuildable, call);
+  }
+
+  /** Whether another attempt follows, which the total timeout may prevent. */
+  static boolean retries(FailureHandling handling, LongSupplier nowMs) {
+    return handling.allowsRetry()
+        && (handling.deadlineMs() == FailureHandling.NO_DEADLINE
+            || nowMs.getAsLong() + handling.backoffMs() < handling.deadlineMs());
+  }
+
+  /** Whether an operator has failed the attempt, or the engine has refused to run it. */
+  static boolean wasNeverRun(Result.Failure failure) {
+    return failure.isA(RETURNED) && failure.isA(NO_EFFECT);
   }
 
   /** Whether this build can recreate the exception for the workflow code. */

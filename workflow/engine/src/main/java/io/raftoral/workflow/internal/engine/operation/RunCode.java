@@ -242,6 +242,9 @@ public final class RunCode implements RunProgram {
         continues
             ? RunEnd.CONTINUED
             : wasStopped ? RunEnd.CANCELLED : completes ? RunEnd.COMPLETED : RunEnd.FAILED;
+    if (status == RunStatus.FAILED) {
+      context.ledger().onFailuresUnhandled(context.work());
+    }
     context.branch().journal().annotateNext(context.ledger().onRunEnded(end));
   }
 

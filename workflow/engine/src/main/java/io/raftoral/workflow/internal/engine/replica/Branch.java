@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import io.raftoral.proto.v1.WorkflowProto.Doubt.Pursuit;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.internal.engine.limiter.LingerBuffer;
 import io.raftoral.workflow.internal.engine.quarantine.CrashGuard;
@@ -454,8 +455,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     }
     if (outcome == null) {
       var _ = host.awaitOverdueAncestors(this, operation, () -> false);
-      if (operation instanceof Operation.Effect) {
+      if (operation instanceof Operation.Effect effect) {
         CascadeWait.await(this, host, services);
+        effects.pursueIfBegun(effect, keyPosition);
       }
       var _ = host.awaitIfOverdue(this, operation, () -> mayRepeatSagaStep(operation, keyPosition));
       // An effect with a recorded intent may already have run. Record that before the cancellation.
@@ -475,6 +477,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
         yielding.acquire();
       }
       if (operation instanceof Operation.Effect effect) {
+        cancellation().setPursuit(Pursuit.PURSUIT_NONE);
         outcome = effects.noteCancellation(effect, keyPosition, outcome);
         effect.beforeRecording().accept(outcome);
       }
@@ -510,6 +513,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
         current == null ? journal.await(operation, waiting) : current.await(operation, waiting);
     currentOperation = null;
     tracker.advance(progressPosition());
+    if (eventOutcome == null) {
+      scope.standing().onConditionMet();
+    }
     return eventOutcome == null ? null : scope.deliver(eventOutcome);
   }
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import io.raftoral.proto.v1.WorkflowProto.Doubt.Pursuit;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.internal.base.RecordedRule;
@@ -13,6 +14,13 @@ import org.jspecify.annotations.Nullable;
  * Confined to the branch's thread unless noted otherwise.
  */
 public final class BranchCancellation {
+  /** The reason with which a join cancels the branches that have not decided it. */
+  public static final String JOIN_REASON = "another branch was decisive";
+
+  /** The reason with which a branch that has lost a race cancels its children. */
+  public static final String LOST_CHILD_REASON =
+      "the branch that started this child has lost a race";
+
   /** How often cancelled code may catch its cancellation. */
   private static final int MAX_REFUSALS = 100;
 
@@ -43,6 +51,12 @@ public final class BranchCancellation {
 
   /** The reason of the cancellation that this branch's code has received, or null. */
   private @Nullable String observedCancel;
+
+  /** Whether another branch has won this branch's race. Written by the holder of the turn. */
+  private volatile boolean hasLostRace;
+
+  /** Which cancellations wait for the answer to the current step. */
+  private volatile Pursuit pursuit = Pursuit.PURSUIT_NONE;
 
   private int refusals;
 
@@ -83,7 +97,7 @@ public final class BranchCancellation {
 
   /** The reason of a cancellation that has not been delivered and can be now, or null. */
   public @Nullable String pendingCancel() {
-    if (shieldDepth > 0) {
+    if (shieldDepth > 0 || isPursuing() && !isPursuitLostByParent()) {
       return null;
     }
     String outer =
@@ -99,6 +113,44 @@ public final class BranchCancellation {
    */
   public boolean isOwnCancelPending() {
     return ownCancelReason != null && !ownCancelDelivered && shieldDepth == 0;
+  }
+
+  /** Sets which cancellations the branch's current step defers. */
+  public void setPursuit(Pursuit pursuit) {
+    this.pursuit = pursuit;
+  }
+
+  /** Whether a step in doubt defers cancellations. Other threads may ask during an operation. */
+  public boolean isPursuing() {
+    return pursuit == Pursuit.PURSUIT_ALWAYS
+        || pursuit == Pursuit.PURSUIT_UNLESS_RACE_IS_LOST && !hasLostRaceInSaga();
+  }
+
+  /** Whether only the saga of an ancestor encloses the step, and this run has lost a race in it. */
+  private boolean isPursuitLostByParent() {
+    return pursuit != Pursuit.PURSUIT_ALWAYS
+        && branch.sagas().sagaBranch() == null
+        && LOST_CHILD_REASON.equals(host.cancelReason());
+  }
+
+  /** Called before a branch is cancelled because another one has won its race. */
+  public void markLostRace() {
+    hasLostRace = true;
+  }
+
+  /** Whether this code has lost a race inside its innermost saga, or any race if it has none. */
+  public boolean hasLostRaceInSaga() {
+    return hasLostRaceBelow(branch.sagas().sagaBranch());
+  }
+
+  boolean hasLostRaceBelow(@Nullable Branch ancestor) {
+    return !branch.equals(ancestor)
+        && (hasLostRace || parent != null && parent.hasLostRaceBelow(ancestor));
+  }
+
+  /** Whether this branch was cancelled by a join, and not by the end of a handler's parent. */
+  boolean isCancelledByJoin() {
+    return JOIN_REASON.equals(ownCancelReason);
   }
 
   /** Delivers this branch's own cancellation without an entry, which replay does not need. */

@@ -25,6 +25,9 @@ import org.slf4j.Logger;
  * branch's thread.
  */
 public final class BranchEffects {
+  /** A cancellation wait that only the attempt's own timeouts limit. */
+  public static final long UNTIL_BODY_ENDS = Long.MAX_VALUE;
+
   /** How long an interrupted effect has to return before the workflow abandons it. */
   static final long ABANDON_AFTER_MS = 250;
 
@@ -355,9 +358,15 @@ public final class BranchEffects {
     if (cancel == null || !(outcome instanceof Outcome.EffectDone)) {
       return outcome;
     }
-    // The enclosing saga has to compensate, even if this attempt is its last step.
     journal.annotateNext(EntryNotes.newBuilder().setOutlastedCancel(true).build());
     return outcome;
+  }
+
+  /** Defers cancellations for an attempt that a lost owner may have begun, if its step does. */
+  void pursueIfBegun(Operation.Effect effect, long position) {
+    if (mayHaveBegunEarlier(effect, position) && !branch.cancellation().isPursuing()) {
+      branch.cancellation().setPursuit(effect.pursuit().get());
+    }
   }
 
   /**
@@ -682,7 +691,9 @@ public final class BranchEffects {
   /** Interrupts an effect that has exceeded its timeout, if it is still running. */
   public void onTimeout(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
-      if (running == effect) {
+      if (effect.state == StopState.CANCELLING && effect.cancellationWaitMs == UNTIL_BODY_ENDS) {
+        endCancellationWait(effect);
+      } else if (running == effect) {
         transition(effect, effect.state.onTimeout());
       }
     }
@@ -705,7 +716,7 @@ public final class BranchEffects {
       return;
     }
     effect.state = next;
-    if (next == StopState.CANCELLING) {
+    if (next == StopState.CANCELLING && effect.cancellationWaitMs != UNTIL_BODY_ENDS) {
       effect.stopTimer =
           services.runtime().schedule(effect.cancellationWaitMs, () -> endCancellationWait(effect));
     }

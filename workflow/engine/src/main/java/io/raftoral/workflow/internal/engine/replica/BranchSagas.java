@@ -6,6 +6,8 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.internal.base.RecordedRule;
+import io.raftoral.workflow.internal.engine.replica.WorkFacts.Cover;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.wire.Result;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -41,9 +43,64 @@ public final class BranchSagas {
   /** The innermost open saga of this branch, or of one that has forked it; or null. */
   private @Nullable OpenSaga openSaga;
 
-  private record OpenSaga(Collection<Saga.Compensation> compensations, @Nullable OpenSaga outer) {
+  /** Whether the code is in an action of the innermost saga that has an undo. */
+  private boolean hasUndo;
+
+  /** A saga of this branch, as its code sees it. The branches that it forks may call it too. */
+  private final class OpenSaga implements Saga {
+    final ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
+    final SagaState state = new SagaState(branch.cancellation().isShielded());
+    final @Nullable OpenSaga outer = openSaga;
+    final String start = location();
+
+    /** Stands for the compensation of the steps that need none. */
+    final Coverage.Registration needless = new Coverage.Registration(Cover.REGISTERED);
+
+    Branch owner() {
+      return branch;
+    }
+
     boolean hasCompensations() {
       return !compensations.isEmpty() || (outer != null && outer.hasCompensations());
+    }
+
+    @Override
+    public void compensateWith(Saga.Compensation code) {
+      Objects.requireNonNull(code);
+      state.onCompensateWith();
+      push(code, caller().location(), ledger().onCompensationRegistered(caller().work));
+    }
+
+    @Override
+    public <T extends @Nullable Object, E extends Exception> T step(
+        Shielded.Call<T, E> action, Undo<? super T> undo) throws E {
+      Objects.requireNonNull(undo);
+      // Restarts pair a compensation with the first step after its location.
+      String location = caller().location();
+      Coverage.Registration registration = new Coverage.Registration(Cover.NONE);
+      T result = caller().<T, E>runAction(registration, true, action);
+      registration.cover = Cover.REGISTERED;
+      state.isLastStepCovered = true;
+      push(() -> undo.run(result), location, registration);
+      return result;
+    }
+
+    @Override
+    public <T extends @Nullable Object, E extends Exception> T step(Shielded.Call<T, E> action)
+        throws E {
+      return caller().<T, E>runAction(needless, false, action);
+    }
+
+    private BranchSagas caller() {
+      return Objects.requireNonNullElse(Branch.current(), branch).sagas();
+    }
+
+    private void push(Saga.Compensation code, String location, Coverage.Registration registration) {
+      Saga.Compensation marked = marked(code, start, location, compensations.size());
+      compensations.push(() -> {
+        marked.run();
+        registration.cover = findUnawaitedChild() == null ? Cover.COMPLETED : Cover.REGISTERED;
+      });
     }
   }
 
@@ -63,6 +120,7 @@ public final class BranchSagas {
     compensation = parent == null || isHandler ? null : parent.compensation;
     saga = parent == null || isHandler ? null : parent.saga;
     openSaga = parent == null || isHandler ? null : parent.openSaga;
+    hasUndo = parent != null && !isHandler && parent.hasUndo;
     work = ledger().openBranch(parent == null ? null : parent.work, isHandler);
   }
 
@@ -125,21 +183,23 @@ public final class BranchSagas {
    */
   public <T extends @Nullable Object, E extends Exception> T runSaga(
       Saga.Steps<T, E> steps, Function<Collection<String>, List<String>> endChildren) throws E {
-    ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
     branch.incarnation().openSaga(branch);
+    onStep();
+    OpenSaga open = new OpenSaga();
+    ArrayDeque<Saga.Compensation> compensations = open.compensations;
     SagaState outer = saga;
-    SagaState own = new SagaState(branch.cancellation().isShielded());
+    SagaState own = open.state;
     saga = own;
     WorkScope outerWork = work;
     WorkScope ownWork = new WorkScope(WorkScope.Kind.SAGA, outerWork);
     work = ownWork;
-    String start = location();
-    OpenSaga enclosing = openSaga;
-    openSaga = new OpenSaga(compensations, enclosing);
+    openSaga = open;
+    boolean outerHasUndo = hasUndo;
+    hasUndo = false;
+    boolean wasCancelled = branch.cancellation().hasObservedCancel();
     try {
-      T result =
-          steps.run(code -> compensations.push(tracked(marked(code, start, compensations.size()))));
-      checkNotCancelled();
+      T result = steps.run(open);
+      checkNotCancelled(own, wasCancelled);
       commit(own, ownWork, !compensations.isEmpty());
       return result;
     } catch (Throwable failed) {
@@ -173,7 +233,7 @@ public final class BranchSagas {
               }
               beginCompensating(own, ownWork, hasCompensations);
             };
-        compensations.push(marked(first, start, compensations.size()));
+        compensations.push(marked(first, open.start, location(), compensations.size()));
       }
       // Cancellation is deferred until compensation has finished.
       compensationDepth++;
@@ -185,7 +245,8 @@ public final class BranchSagas {
         compensationDepth--;
         branch.cancellation().leaveShield();
       }
-      ledger().onCompensated(ownWork);
+      open.needless.cover = Cover.COMPLETED;
+      ledger().onCompensated(ownWork, hasCompensations);
       if (continuation != null) {
         throw continuation;
       }
@@ -196,7 +257,8 @@ public final class BranchSagas {
       throw failed;
     } finally {
       saga = outer;
-      openSaga = enclosing;
+      openSaga = open.outer;
+      hasUndo = outerHasUndo;
       work = outerWork;
       if (outer != null) {
         own.moveTo(outer);
@@ -205,17 +267,45 @@ public final class BranchSagas {
     }
   }
 
-  /** A shield at the end of a saga's body may have deferred the cancellation of its branch. */
-  private void checkNotCancelled() {
-    if (branch.turn() != null && host.info().has(RecordedRule.LOSERS_STOP)) {
-      branch.cancellation().throwIfOwnCancelPending();
+  private <T extends @Nullable Object, E extends Exception> T runAction(
+      Coverage.Registration registration, boolean withUndo, Shielded.Call<T, E> action) throws E {
+    branch.scope().checkNotNested();
+    boolean outerHasUndo = hasUndo;
+    hasUndo = withUndo;
+    try {
+      return ledger().<T, E>runAction(work, registration, withUndo, action);
+    } finally {
+      hasUndo = outerHasUndo;
     }
+  }
+
+  /**
+   * Fails a saga whose body has swallowed a cancellation, or whose result a join would discard. A
+   * branch of an {@code all} keeps a saga whose last step cannot be undone.
+   */
+  private void checkNotCancelled(SagaState own, boolean startedCancelled) {
+    BranchCancellation cancellation = branch.cancellation();
+    if (resolvesDoubt() && !startedCancelled && !cancellation.hasOwnShield()) {
+      cancellation.throwIfStillCancelled();
+    }
+    boolean isTooLate =
+        resolvesDoubt()
+            && !own.isLastStepCovered
+            && cancellation.isCancelledByJoin()
+            && !cancellation.hasLostRaceBelow(null);
+    if (branch.turn() != null && host.info().has(RecordedRule.LOSERS_STOP) && !isTooLate) {
+      cancellation.throwIfOwnCancelPending();
+    }
+  }
+
+  private boolean resolvesDoubt() {
+    return host.info().has(RecordedRule.SAGAS_RESOLVE_DOUBT);
   }
 
   private void commit(SagaState own, WorkScope scope, boolean dropsCompensations) {
     BranchCancellation cancellation = branch.cancellation();
     Cause kept =
-        branch.turn() != null && cancellation.isOwnCancelPending()
+        branch.turn() != null && cancellation.isOwnCancelPending() && !resolvesDoubt()
             ? Cause.KEPT_BY_SHIELD
             : Cause.KEPT;
     ledger()
@@ -235,6 +325,24 @@ public final class BranchSagas {
     return openSaga != null && openSaga.hasCompensations();
   }
 
+  /** Whether the code is in an action of {@code Saga.step} whose compensation needs its result. */
+  public boolean hasUndo() {
+    return hasUndo;
+  }
+
+  /** The branch of the innermost open saga, or null. Other threads may ask during an operation. */
+  @Nullable Branch sagaBranch() {
+    OpenSaga innermost = openSaga;
+    return innermost == null ? null : innermost.owner();
+  }
+
+  /** Called before the code calls a step, awaits a child or opens a saga. */
+  public void onStep() {
+    if (saga != null) {
+      saga.onStep();
+    }
+  }
+
   /** Records that cancelled code has resumed without receiving its cancellation. */
   public void markOutlastedCancel() {
     if (saga != null) {
@@ -242,9 +350,15 @@ public final class BranchSagas {
     }
   }
 
-  /** Whether the innermost saga has to look for a cancellation before it ends. */
+  /**
+   * Whether the innermost saga has to look for a cancellation before it ends. A child's parent may
+   * no longer want the result, so a child does if it can undo its last step.
+   */
   public boolean hasOutlastedCancel() {
-    return saga != null && saga.outlastedCancel;
+    return saga != null
+        && saga.outlastedCancel
+        && (!resolvesDoubt()
+            || saga.isLastStepCovered && host.info().origin().parent() != RunInfo.Origin.NO_RUN);
   }
 
   /** Whether the code is in a shield that the innermost saga encloses. */
@@ -268,28 +382,17 @@ public final class BranchSagas {
     return failedStep;
   }
 
-  /** Lets the ledger pair a compensation with a step, and learn of its completion. */
-  private Saga.Compensation tracked(Saga.Compensation code) {
-    WorkScope registeredIn = Objects.requireNonNullElse(Branch.current(), branch).sagas().work;
-    Coverage.Registration registration = ledger().onCompensationRegistered(registeredIn);
-    return () -> {
-      code.run();
-      registration.isCompleted = findUnawaitedChild() == null;
-    };
-  }
-
   /** Returns a child that the running compensation has started, and that is still open. */
   private @Nullable String findUnawaitedChild() {
     return ledger().children().findOpen(Objects.requireNonNull(saga).children);
   }
 
   /** Has a compensation mark its entries, so that a restart can tell which steps were undone. */
-  private Saga.Compensation marked(Saga.Compensation code, String start, int index) {
-    Objects.requireNonNull(code);
+  private Saga.Compensation marked(
+      Saga.Compensation code, String start, String registered, int index) {
     if (compensation != null || !host.info().has(RecordedRule.COMPENSATION_MARKS)) {
       return code;
     }
-    String registered = Objects.requireNonNullElse(Branch.current(), branch).sagas().location();
     return () -> {
       compensation =
           Compensation.newBuilder()

@@ -45,6 +45,7 @@ public final class BranchScope {
   private final BranchSagas sagas;
   private final HandlerFailures handlerFailures;
   private final JournalLimit limit;
+  private final RaceStanding standing;
 
   /**
    * The scope that stores this branch's variables, handlers and versions. For a handler's branch,
@@ -144,6 +145,7 @@ public final class BranchScope {
         new BranchCancellation(
             branch, host, parent == null ? null : parent.cancellation, isHandler);
     sagas = new BranchSagas(branch, host, parent == null ? null : parent.sagas, isHandler);
+    standing = new RaceStanding(parent == null || isHandler ? null : parent.standing);
     handlerFailures = new HandlerFailures(host.info(), this::isInOwnCleanup);
     limit =
         new JournalLimit(
@@ -160,6 +162,10 @@ public final class BranchScope {
 
   public HandlerFailures handlerFailures() {
     return handlerFailures;
+  }
+
+  public RaceStanding standing() {
+    return standing;
   }
 
   JournalLimit limit() {
@@ -185,7 +191,7 @@ public final class BranchScope {
 
   private boolean isInOwnCleanup() {
     return host.info().has(RecordedRule.SHIELDS_DEFER_HANDLER_FAILURES)
-        ? cancellation.hasOwnShield()
+        ? cancellation.hasOwnShield() || cancellation.isPursuing()
         : sagas.hasOwnCompensation();
   }
 
@@ -293,6 +299,7 @@ public final class BranchScope {
    * reached limit.
    */
   Outcome deliver(Outcome outcome) {
+    standing.onOutcome(outcome);
     switch (outcome) {
       case Outcome.LimitReached reached -> throw limit.deliver(reached.message());
       case Outcome.Cancelled cancelled -> throw cancellation.deliver(cancelled.reason());

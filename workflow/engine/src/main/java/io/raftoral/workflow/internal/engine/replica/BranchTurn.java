@@ -469,7 +469,7 @@ public final class BranchTurn {
     forgetDueEvent();
     boolean wasCancelled = branch.cancellation().isOwnCancelPending();
     resume();
-    if (!wasCancelled) {
+    if (!wasCancelled && !branch.cancellation().isPursuing()) {
       branch.cancellation().throwIfOwnCancelPending();
     }
   }

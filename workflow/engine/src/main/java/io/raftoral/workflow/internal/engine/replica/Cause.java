@@ -29,7 +29,7 @@ public enum Cause {
   INTERRUPTED(
       Text.doubt(
           "was interrupted by a cancellation",
-          "Set finishOnCancel, and register its compensation in a saga inside the branch")),
+          "Set finishOnCancel, and call it with saga.step")),
 
   OPEN_CHILD(
       "was still open when its saga compensated or its race ended, so its steps may take effect afterwards;"
@@ -46,18 +46,18 @@ public enum Cause {
   LATE(
       Text.stranded(
           "succeeded after a cancellation",
-          "Put it in a saga, and give it and each earlier step or child a compensation of its own, even an empty one")),
+          "Call it with saga.step, and pass its compensation if it needs one")),
 
   /** A child completed, but its parent was stopped before it received the result. */
   UNRECEIVED(
       Text.stranded(
           "completed, but the code never received its result",
-          "Start it in a saga, after registering a compensation for it and for each earlier step or child, even an empty one")),
+          "Await it with saga.step, and pass its compensation if it needs one")),
 
   LOST_RACE(
       Text.stranded(
           "succeeded after its branch had lost a race",
-          "Put a saga inside the branch, and register a compensation directly before it")),
+          "Put a saga inside the branch, and call it with saga.step")),
 
   /** The step succeeded after another branch of its {@code all} had failed. */
   SIBLING(
@@ -69,6 +69,15 @@ public enum Cause {
       Text.stranded(
           "succeeded after a handler had called continueAsNew, so the next run's input does not reflect it",
           "Let the handler set a flag, and continue as new in the entry method")),
+
+  UNPAIRED(
+      Text.stranded(
+          "succeeded, but the rest of its action in saga.step failed",
+          "Give each step its own saga.step")),
+
+  FAILED_CHILD(
+      Text.stranded(
+          "failed after one of its steps had succeeded", "Put the child's steps in a saga")),
 
   /** Its saga has succeeded in a branch, whose result may yet be discarded. */
   KEPT(""),
@@ -107,8 +116,7 @@ public enum Cause {
 
   private static final class Text {
     static final String COMPENSATE =
-        "If its service rejects late requests, declare rejectsLateRequests, and register"
-            + " a compensation before it and before each earlier step or child of its saga, even an empty one";
+        "To have a saga wait for the answer, call it with saga.step, and pass its compensation";
 
     static final String DECLARE =
         "Raise its timeout if that expired, and list definite failures in notOn or notExecutedOn. "

@@ -135,6 +135,15 @@ public final class ChildWork {
     return last.isEmpty() ? EntryNotes.getDefaultInstance() : last.getFirst().tag().notes();
   }
 
+  /** Whether a child that has ended without a result may have left a step in effect. */
+  boolean hasKeptSteps(String id) {
+    RunInfo child = reader.lineages().child(info, id);
+    RunHead head = child == null ? null : reader.headOrNull(child.slot(), child.run());
+    return child != null
+        && head != null
+        && (head.status() == RunStatus.TERMINATED || lastNotes(child, head).getKeptSteps());
+  }
+
   public ChildEnd endOf(String id) {
     RunInfo child = reader.lineages().child(info, id);
     RunHead head = child == null ? null : reader.headOrNull(child.slot(), child.run());

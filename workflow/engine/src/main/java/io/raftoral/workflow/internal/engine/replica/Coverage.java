@@ -1,156 +1,121 @@
 package io.raftoral.workflow.internal.engine.replica;
 
 import io.raftoral.workflow.internal.engine.replica.WorkFacts.Cover;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentLinkedDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pairs the compensations of one saga with its steps, children and inner sagas.
+ * Pairs the compensations of one saga with its <i>units</i>: steps, children and inner sagas.
  *
- * <p>A registration covers the unit directly before it if that has no compensation yet, and
- * otherwise the next one. Code may therefore register before or after its steps. Between two
- * uncovered steps, this amounts to counting: in {@code a(); compensateWith(x); b()}, {@code b}
- * stays uncovered, and so does {@code a} once {@code b} has taken effect. An inner saga, or a child
- * that has changed nothing, often needs no compensation, so a registration after it covers the next
- * unit too. A failed step leaves its registration to its next call.
- *
- * <p>Each branch has an instance, which is confined to its thread. Registrations before a fork go
- * to the units of its branches in the order in which those end, so late ones are left without.
+ * <p>A unit inside {@code Saga.step} has that call's compensation. One of {@code compensateWith}
+ * covers the units directly before and after it, which are several around a fork. A step that has
+ * failed is no unit. Each branch has an instance, which is confined to its thread.
  */
 final class Coverage {
-  /** A registered compensation. */
+  /** A compensation. */
   static final class Registration {
-    volatile boolean isCompleted;
+    volatile Cover cover;
+
+    Registration(Cover cover) {
+      this.cover = cover;
+    }
   }
 
   /** A step, a child or an inner saga. */
   final class Unit {
-    private @Nullable Registration registration = spare.poll();
-    private boolean mayNeedNone;
-
-    /** The preceding unit, if the registration between the two has gone to that one. */
-    private @Nullable Unit rival = registration == null ? coveredLast : null;
-
-    /** The following unit, if that has taken effect and may be the registration's real target. */
-    private @Nullable Unit challenger;
+    private final @Nullable Registration before = nextRegistration();
+    private volatile @Nullable Registration after;
 
     /** The best cover of this unit or of a saga around it. */
     Cover cover() {
-      Cover outer = saga == null ? Cover.NONE : saga.cover();
-      boolean isContested = challenger != null && challenger.registration == null;
-      if (registration == null || isContested || outer == Cover.COMPLETED) {
-        return outer;
-      }
-      return registration.isCompleted ? Cover.COMPLETED : Cover.REGISTERED;
-    }
-
-    void markMayNeedNone() {
-      mayNeedNone = true;
-    }
-
-    /** Called once the unit may have taken effect, so that no failure uses up a shared one. */
-    void shareRegistration() {
-      for (Coverage each = forkedFrom; each != null && registration == null; ) {
-        registration = each.spare.poll();
-        each = each.forkedFrom;
-      }
-      if (rival != null && !mayNeedNone) {
-        rival.challenger = this;
-      }
-      rival = null;
+      return best(best(outerCover(), before), after);
     }
   }
+
+  /** The registrations that no unit has followed yet, newest first. Branches share the tail. */
+  private record Spare(Registration registration, @Nullable Spare older) {}
 
   /** The saga as a unit of its enclosing saga, or null. */
   private final @Nullable Unit saga;
 
-  private final @Nullable Coverage forkedFrom;
+  /** The compensation of the enclosing call of {@code Saga.step}, or null. */
+  @Nullable Registration pairing;
 
-  /** The registrations that await their unit, newest first. Forked branches take from it too. */
-  private final Deque<Registration> spare = new ConcurrentLinkedDeque<>();
+  private @Nullable Spare spare;
+  private boolean hasChangedSpare;
 
-  /** The units that a registration would be next to, newest first. A join has several. */
-  private final Deque<Unit> previous = new ArrayDeque<>(1);
+  /** The units that a registration would follow. */
+  private final List<Unit> previous = new ArrayList<>(1);
 
-  /** The latest unit, if a registration has followed it. */
-  private @Nullable Unit coveredLast;
-
-  /** The steps whose latest call has failed, by name. */
-  private final Map<String, Unit> failed = new HashMap<>();
-
-  private Coverage(@Nullable Unit saga, @Nullable Coverage forkedFrom) {
+  Coverage(@Nullable Unit saga) {
     this.saga = saga;
-    this.forkedFrom = forkedFrom;
   }
 
-  static Coverage ofSaga(@Nullable Unit saga) {
-    if (saga != null) {
-      saga.markMayNeedNone();
-    }
-    return new Coverage(saga, null);
+  private static Cover best(Cover cover, @Nullable Registration other) {
+    return other == null || other.cover.compareTo(cover) < 0 ? cover : other.cover;
+  }
+
+  private Cover outerCover() {
+    return saga == null ? Cover.NONE : saga.cover();
+  }
+
+  private @Nullable Registration nextRegistration() {
+    return pairing != null || spare == null ? pairing : spare.registration;
+  }
+
+  /** Whether a compensation that needs no result would cover the next unit. */
+  boolean coversNext() {
+    return pairing == null && spare != null || outerCover() != Cover.NONE;
   }
 
   Coverage fork() {
-    return new Coverage(saga, this);
+    Coverage branch = new Coverage(saga);
+    branch.pairing = pairing;
+    branch.spare = spare;
+    return branch;
   }
 
   /** Takes over what is unpaired in a branch whose result the code receives. */
   void join(Coverage branch) {
-    branch.spare.reversed().forEach(spare::push);
-    branch.previous.reversed().forEach(previous::push);
+    if (branch.hasChangedSpare) {
+      setSpare(branch.spare);
+    }
+    previous.addAll(branch.previous);
   }
 
-  /** Pairs a registration. The preceding units that are in {@code together} all get it. */
-  void register(Registration registration, List<Unit> together) {
-    Unit unit = previous.poll();
-    while (unit != null && unit.registration != null) {
-      unit = previous.poll();
-    }
-    if (unit == null || unit.mayNeedNone) {
-      spare.push(registration);
-    }
-    if (unit == null) {
-      return;
-    }
-    unit.registration = registration;
-    coveredLast = unit;
-    for (Unit other : together) {
-      if (other.registration == null && previous.contains(other)) {
-        other.registration = registration;
-      }
-    }
+  private void setSpare(@Nullable Spare changed) {
+    spare = changed;
+    hasChangedSpare = true;
+  }
+
+  void register(Registration registration) {
+    previous.forEach(unit -> unit.after = registration);
+    previous.clear();
+    setSpare(new Spare(registration, spare));
+  }
+
+  /** Returns the unit of a step in doubt, which leaves its registration to the next call too. */
+  Unit peek() {
+    previous.clear();
+    return new Unit();
   }
 
   /** Returns the branch's next unit. */
   Unit next() {
-    previous.clear();
-    Unit unit = new Unit();
-    coveredLast = null;
-    return unit;
-  }
-
-  /** Returns the unit of a step's call, which has ended. */
-  Unit nextCall(String step, boolean hasFailed) {
-    Unit unit = next();
-    Unit earlier = hasFailed ? failed.put(step, unit) : failed.remove(step);
-    if (unit.registration == null && earlier != null && earlier.registration != null) {
-      unit.registration = earlier.registration;
-      unit.rival = null;
+    Unit unit = peek();
+    if (pairing == null && spare != null) {
+      setSpare(spare.older);
     }
     return unit;
   }
 
   /** Called where the code could register a unit's compensation afterwards. */
   void offer(Unit unit) {
-    previous.push(unit);
+    previous.add(unit);
   }
 
   void withdraw(Unit unit) {
-    previous.remove(unit);
+    previous.removeIf(unit::equals);
   }
 }

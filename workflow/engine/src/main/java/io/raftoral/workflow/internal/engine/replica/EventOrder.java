@@ -118,7 +118,8 @@ final class EventOrder {
 
   /** Called by the holder of the turn when a wait begins, or its branch is cancelled. */
   void noteIfCancelled(Waiter waiter) {
-    if (waiter.endsOnCancel() && waiter.turn.branch().cancellation().isOwnCancelPending()) {
+    BranchCancellation cancellation = waiter.turn.branch().cancellation();
+    if (waiter.endsOnCancel() && cancellation.isOwnCancelPending() && !cancellation.isPursuing()) {
       try (ShortLock _ = host.hold()) {
         losers.add(waiter.turn);
       }

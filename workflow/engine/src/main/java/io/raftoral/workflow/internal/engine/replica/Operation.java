@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import io.raftoral.proto.v1.WorkflowProto.Doubt;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.base.Texts;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -488,6 +490,7 @@ public sealed interface Operation {
    * @param arguments the fingerprints of its arguments, or null if they are not compared
    * @param recordsIntent whether the journal shows that the attempt has started
    * @param isSupplied whether it only records a result that an operator has supplied
+   * @param pursuit tells which cancellations wait for the step if it is in doubt
    * @param beforeRecording receives a live outcome directly before the journal does
    */
   record Effect(
@@ -501,6 +504,7 @@ public sealed interface Operation {
       boolean finishesOnCancel,
       boolean isReadOnly,
       boolean isSupplied,
+      Supplier<Doubt.Pursuit> pursuit,
       Consumer<Outcome> beforeRecording)
       implements Operation {
     static String describe(String name, int attempt) {

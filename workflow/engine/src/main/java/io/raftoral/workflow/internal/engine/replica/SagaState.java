@@ -17,8 +17,24 @@ final class SagaState {
   /** Whether cancelled code has resumed without receiving its cancellation. */
   volatile boolean outlastedCancel;
 
+  /** Whether a compensation was registered that the latest step does not need. */
+  private volatile boolean isNextStepCovered;
+
+  /** Whether the latest step surely has a compensation of its own. */
+  volatile boolean isLastStepCovered = true;
+
   SagaState(boolean startedShielded) {
     this.startedShielded = startedShielded;
+  }
+
+  void onStep() {
+    isLastStepCovered = isNextStepCovered;
+    isNextStepCovered = false;
+  }
+
+  void onCompensateWith() {
+    isNextStepCovered = isLastStepCovered;
+    isLastStepCovered = true;
   }
 
   void moveTo(SagaState outer) {

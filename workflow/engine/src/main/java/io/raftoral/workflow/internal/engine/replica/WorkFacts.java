@@ -103,7 +103,7 @@ record WorkFacts(
       case KEPT -> false;
       case KEPT_BY_SIBLING -> !isExempt;
       case UNVERIFIED, OPEN_CHILD, CHILD_IN_DOUBT -> true;
-      case OVERTAKEN, KEPT_BY_LOSER, KEPT_BY_SHIELD, PASSED -> true;
+      case UNPAIRED, FAILED_CHILD, OVERTAKEN, KEPT_BY_LOSER, KEPT_BY_SHIELD, PASSED -> true;
     };
   }
 }

@@ -2,6 +2,8 @@ package io.raftoral.workflow.internal.engine.replica;
 
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.RunRef;
+import io.raftoral.workflow.Shielded;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.replica.Work.Subject;
 import io.raftoral.workflow.internal.engine.replica.WorkFacts.Cover;
 import io.raftoral.workflow.internal.engine.replica.WorkFacts.Moment;
@@ -10,7 +12,9 @@ import io.raftoral.workflow.internal.engine.replica.WorkScope.Kind;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.engine.state.store.WarningTable;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * remainder outward. The run passes its own remainder to a parent that started it in a saga. Steps
  * that only read cause no events.
  *
- * <p>For example, take {@code saga { compensateWith(refund); race(charge, timer) }}. If the charge
- * finishes after the timer, it is {@link Cause#LATE}, and {@link Cause#LOST_RACE} once its branch
+ * <p>For example, take {@code saga { compensateWith(refund); race(charge, signal) }}. If the charge
+ * finishes after the signal, it is {@link Cause#LATE}, and {@link Cause#LOST_RACE} once its branch
  * has ended. It then passes to the saga, which settles it if {@code refund} completes, and reports
  * it otherwise.
  *
@@ -124,13 +128,41 @@ public final class WorkLedger {
   /** Records a step's success. It is late if a cancellation of its code is pending. */
   public void onStepSucceeded(WorkScope scope, Subject step, boolean isLate) {
     hasChangedAnything = true;
-    Work work = new Work(step, Cause.LATE, scope.nextCall(step, false));
-    scope.offer(work.unit);
-    scope.addSucceeded(step);
+    Work work = new Work(step, Cause.LATE, scope.coverage == null ? null : scope.coverage.next());
     scope.lastStep = work;
+    addSuccess(scope, work, isLate);
+  }
+
+  private static void addSuccess(WorkScope scope, Work work, boolean isLate) {
+    scope.offer(work.unit);
+    scope.addSucceeded(work.subject);
+    scope.hasKeptSteps = true;
     if (isLate) {
       scope.stranded.add(work);
+    } else if (scope.inAction != null) {
+      scope.inAction.add(new Work(work.subject, Cause.UNPAIRED, work.unit));
     }
+  }
+
+  /** Whether {@code compensateWith} has registered a compensation for a scope's next step. */
+  public boolean isNextStepCovered(WorkScope scope) {
+    return scope.coverage != null && scope.coverage.coversNext();
+  }
+
+  /** Records a step outside sagas that has reached its limit in doubt. The code may handle that. */
+  public void onStepGaveUp(WorkScope scope, Subject step) {
+    hasChangedAnything = true;
+    scope.root.givenUp.add(new Work(step, Cause.FAILED, null));
+  }
+
+  /** Records that the code has continued after the steps that gave up. */
+  public void onFailuresHandled(WorkScope scope) {
+    scope.root.givenUp.clear();
+  }
+
+  /** Reports the steps that gave up, because the code of their run or handler has failed. */
+  public void onFailuresUnhandled(WorkScope scope) {
+    scope.root.givenUp.forEach(this::report);
   }
 
   /** Records that a handler has continued as new before the code could use that step's result. */
@@ -156,15 +188,11 @@ public final class WorkLedger {
    * @param notes the notes of its last attempt's entry
    */
   public void onStepFailed(WorkScope scope, Subject step, @Nullable Cause doubt, EntryNotes notes) {
-    Coverage.Unit unit = scope.nextCall(step, true);
     if (doubt == null) {
       return;
     }
     hasChangedAnything = true;
-    if (unit != null) {
-      unit.shareRegistration();
-    }
-    Work work = new Work(step, doubt, unit);
+    Work work = new Work(step, doubt, scope.coverage == null ? null : scope.coverage.peek());
     String warning = work.warning("");
     boolean hasWarned =
         doubt == Cause.UNVERIFIED
@@ -191,17 +219,18 @@ public final class WorkLedger {
     }
   }
 
-  /** Records that the code has received a child's result or failure. */
-  public void onChildResult(WorkScope scope, String id, boolean succeeded) {
+  /** Records that a child has ended for the code. It is late if it has outlasted a cancellation. */
+  public void onChildResult(WorkScope scope, String id, boolean succeeded, boolean isLate) {
     Coverage.Unit unit = children.units.get(id);
     if (succeeded && unit != null && children.endOf(id) == ChildWork.ChildEnd.NOTHING_LEFT) {
-      unit.markMayNeedNone();
       scope.offer(unit);
     } else if (succeeded) {
-      scope.offer(unit);
-      scope.addSucceeded(Subject.child(id));
+      addSuccess(scope, workOfChild(id, Cause.LATE), isLate);
     } else if (scope.coverage != null && unit != null) {
       scope.coverage.withdraw(unit);
+    }
+    if (!succeeded && scope.inAction != null && children.hasKeptSteps(id)) {
+      onChildLeft(scope, id, Cause.FAILED_CHILD);
     }
     if (scope.coverage == null && unit != null) {
       // The child has outlived its saga.
@@ -220,11 +249,7 @@ public final class WorkLedger {
   }
 
   private Work workOfChild(String id, Cause cause) {
-    Coverage.Unit unit = children.units.get(id);
-    if (unit != null) {
-      unit.shareRegistration();
-    }
-    return new Work(Subject.child(id), cause, unit);
+    return new Work(Subject.child(id), cause, children.units.get(id));
   }
 
   private void takePassed(WorkScope scope, Predicate<String> ids) {
@@ -250,13 +275,38 @@ public final class WorkLedger {
 
   /** Returns the registration, which the saga marks once the compensation has completed. */
   Coverage.Registration onCompensationRegistered(WorkScope scope) {
-    Coverage.Registration registration = new Coverage.Registration();
+    Coverage.Registration registration = new Coverage.Registration(Cover.REGISTERED);
     if (scope.coverage != null) {
-      // Overtaken code receives all results of an all, so that it can compensate them together.
-      List<Coverage.Unit> overtaken = scope.unitsOf(Cause.OVERTAKEN);
-      scope.coverage.register(registration, overtaken);
+      scope.coverage.register(registration);
     }
     return registration;
+  }
+
+  /** Runs the action of {@code Saga.step}, whose steps and children get one registration. */
+  <T extends @Nullable Object, E extends Exception> T runAction(
+      WorkScope scope,
+      Coverage.Registration registration,
+      boolean hasUndo,
+      Shielded.Call<T, E> action)
+      throws E {
+    Coverage coverage = scope.coverage;
+    if (coverage == null) {
+      return action.call();
+    }
+    Coverage.Registration outerPairing = coverage.pairing;
+    List<Work> outerAction = scope.inAction;
+    List<Work> succeeded = Collections.synchronizedList(new ArrayList<>());
+    coverage.pairing = registration;
+    scope.inAction = hasUndo ? succeeded : null;
+    try {
+      T result = action.call();
+      succeeded.clear();
+      return result;
+    } finally {
+      coverage.pairing = outerPairing;
+      scope.inAction = outerAction;
+      scope.stranded.addAll(succeeded);
+    }
   }
 
   /** Called when a saga has failed and ended its children, before its compensations. */
@@ -280,12 +330,9 @@ public final class WorkLedger {
     repeatLostWarnings();
   }
 
-  void onCompensated(WorkScope saga) {
+  void onCompensated(WorkScope saga, boolean hasCompensations) {
+    saga.hasKeptSteps &= !hasCompensations;
     close(saga, Moment.COMPENSATED);
-    if (saga.unit != null
-        && (!saga.doubts.isEmpty() || saga.stranded.stream().anyMatch(work -> work.wasDue))) {
-      saga.unit.shareRegistration();
-    }
   }
 
   /**
@@ -296,6 +343,11 @@ public final class WorkLedger {
   void onCommitted(WorkScope saga, Collection<String> childIds, @Nullable Cause kept) {
     if (!childIds.isEmpty()) {
       takePassed(saga, childIds::contains);
+    }
+    if (info.has(RecordedRule.SAGAS_RESOLVE_DOUBT)
+        && !isEnclosed(Objects.requireNonNull(saga.parent))) {
+      // The cancellation came too late for this saga.
+      saga.dropUnlessDue(Cause.LATE);
     }
     if (kept != null) {
       saga.succeeded.forEach(subject -> saga.stranded.add(new Work(subject, kept, saga.unit)));
@@ -334,6 +386,11 @@ public final class WorkLedger {
     Objects.requireNonNull(branch.parent).relabel(Cause.LATE, Cause.LOST_RACE);
   }
 
+  /** Called before {@link #onBranchEnded} for a branch that has beaten the timer after all. */
+  public void onTimerBeaten(WorkScope branch) {
+    branch.dropUnlessDue(Cause.LATE);
+  }
+
   /** Called for a thread that has returned before the decision that would have cancelled it. */
   public void onLoserUnaware(WorkScope branch) {
     Work last = branch.lastStep;
@@ -368,6 +425,9 @@ public final class WorkLedger {
 
   /** Late work is stranded even if the handler has failed before it received the cancellation. */
   public void onHandlerEnded(WorkScope handler) {
+    if (!handler.hasResult) {
+      onFailuresUnhandled(handler);
+    }
     decide(handler, handler.stranded, handler.hasResult ? Moment.ENDED : Moment.CANCELLED);
     handler.stranded.stream().filter(work -> work.wasDue).forEach(run.stranded::add);
   }
@@ -403,6 +463,11 @@ public final class WorkLedger {
     boolean hasDoubts = run.doubts.stream().anyMatch(work -> !work.wasDue);
     return notes
         .setHasUnsettledSteps(followsParent && (hasDoubts || children.mayTakeEffect()))
+        .setKeptSteps(
+            run.hasKeptSteps
+                && !run.hasCleanup
+                && info.origin().parent() != RunInfo.Origin.NO_RUN
+                && info.has(RecordedRule.SAGAS_RESOLVE_DOUBT))
         .setChangedNothing(!hasChangedAnything && children.isFirstRunOfChild())
         .build();
   }
@@ -423,6 +488,7 @@ public final class WorkLedger {
       parent.doubts.addAll(scope.doubts);
     }
     parent.stranded.addAll(scope.stranded);
+    parent.hasKeptSteps |= scope.hasKeptSteps;
     scope.succeeded.forEach(parent::addSucceeded);
   }
 

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +48,15 @@ public final class WorkScope {
   /** What has succeeded so far. Only collected for a saga in a fork. */
   final Set<Subject> succeeded = new LinkedHashSet<>();
 
+  /** Whether a step or child has succeeded here, and no saga has undone it. */
+  boolean hasKeptSteps;
+
+  /** What has succeeded in the enclosing action that has an undo; null outside such an action. */
+  @Nullable List<Work> inAction;
+
+  /** For a root: the steps outside sagas that have given up in doubt since the last progress. */
+  final Queue<Work> givenUp = new ConcurrentLinkedQueue<>();
+
   /** The last step that has succeeded, or null. */
   @Nullable Work lastStep;
 
@@ -77,23 +85,19 @@ public final class WorkScope {
     isInFork = parent.isInFork || kind == Kind.FORK;
     if (kind == Kind.SAGA) {
       unit = parent.coverage == null ? null : parent.coverage.next();
-      coverage = Coverage.ofSaga(unit);
+      coverage = new Coverage(unit);
       doubts = new ConcurrentLinkedQueue<>();
     } else {
       unit = null;
       coverage = parent.coverage == null ? null : parent.coverage.fork();
       doubts = parent.doubts;
+      inAction = parent.inAction;
     }
-  }
-
-  Coverage.@Nullable Unit nextCall(Subject step, boolean hasFailed) {
-    return coverage == null ? null : coverage.nextCall(step.name(), hasFailed);
   }
 
   /** Records that a unit has succeeded, so that the next registration may be meant for it. */
   void offer(Coverage.@Nullable Unit done) {
     if (coverage != null && done != null) {
-      done.shareRegistration();
       coverage.offer(done);
     }
   }
@@ -114,17 +118,14 @@ public final class WorkScope {
     }
   }
 
-  List<Coverage.Unit> unitsOf(Cause cause) {
-    return stranded.stream()
-        .filter(work -> work.cause == cause)
-        .flatMap(work -> Stream.ofNullable(work.unit))
-        .toList();
-  }
-
   void relabel(Cause from, Cause to) {
     for (Work work : stranded) {
       work.cause = work.cause == from ? to : work.cause;
     }
+  }
+
+  void dropUnlessDue(Cause cause) {
+    stranded.removeIf(work -> work.cause == cause && !work.wasDue);
   }
 
   void drop(Cause cause) {

@@ -974,6 +974,11 @@ public sealed class StateReader permits StateWriter {
     return get(keys.queue(name)) != null;
   }
 
+  public boolean isQueuePaused(String name) {
+    byte[] stored = get(keys.queue(name));
+    return stored != null && RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getPaused();
+  }
+
   /**
    * Describes a queue with its first permit holders and waiters, or returns null if it does not
    * exist.
