@@ -65,7 +65,7 @@ final class AdoptionPatches {
             code.aload(0)
                 .invokevirtual(
                     ClassDesc.of(RESIDENCY),
-                    "hasEvictedTasks",
+                    "hasEvictedSteps",
                     MethodTypeDesc.of(ConstantDescs.CD_boolean))
                 .ifThenElse(planted -> planted.pop2(), correct -> correct.with(call)));
   }

@@ -108,7 +108,7 @@ public enum PlantedBug {
   STEP_ASIDE_INTERRUPTS_EFFECT(
       "a slow leader transfers leadership while an at-most-once effect runs",
       Profile.SLOW,
-      new Returns(Names.LIFECYCLE + "Runs", "pauseAtMostOnce", 1)),
+      new Returns(Names.LIFECYCLE + "Runs", "tryPauseEffects", 1)),
   LOST_LAST_APPEND_NOT_RESENT(
       "a lost final append is not resent until the next proposal",
       new CallsOther(Names.RAFT + "Replication", "heartbeatAnswered", "match", "next")),

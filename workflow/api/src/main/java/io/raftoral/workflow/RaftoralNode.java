@@ -35,22 +35,23 @@ public interface RaftoralNode extends AutoCloseable {
   void transferLeadership();
 
   /**
-   * Waits for at-most-once side effects in flight on this node to finish, then shuts down like
-   * {@link #close()}. Interrupting them would leave their outcome unknown. While draining, the node
-   * serves requests and starts only at-least-once side effects.
+   * Shuts down gracefully. The node first waits for its running steps, so that none is interrupted
+   * and repeated, and keeps serving requests meanwhile. It then transfers leadership if possible,
+   * persists the state, and releases the port and data directory.
    *
-   * <p>With {@link Owners#EVERY_NODE}, the node starts no side effects, waits for both kinds, and
-   * hands off each workflow once its side effect has finished.
+   * <p>While a leader that executes all workflows waits for a long step, it still starts much shorter
+   * at-least-once steps. With {@link Owners#EVERY_NODE}, the node starts no steps, and hands off each
+   * workflow once its step has finished.
    *
-   * @param drain the maximum time to wait
+   * <p>If another thread is already closing the node, this method waits for it, unless the caller is
+   * one of the node's own threads, as in a listener or a side effect. A side effect that closes its
+   * own node interrupts all steps at once.
+   *
+   * @param drain how long to wait before the remaining steps are interrupted
    */
   void close(Duration drain);
 
-  /**
-   * Shuts down gracefully: transfers leadership if possible, persists the state, and releases the
-   * port and data directory. If another thread is already closing the node, this method waits for
-   * it, unless the caller is one of the node's own threads, as in a listener or a side effect.
-   */
+  /** Shuts down after waiting up to 20 seconds for running steps; see {@link #close(Duration)}. */
   @Override
   void close();
 

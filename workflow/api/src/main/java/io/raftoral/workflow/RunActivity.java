@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     awaits its next attempt, or an operator if {@code until} is null; "timer", "signal", "child",
  *     "condition" or "branches" while waiting for one of those; "queue" while waiting for a permit;
  *     "paused" while a step is held by the {@linkplain RaftoralClient#pauseType pause of its type};
- *     "worker" while a task waits for a worker; "unrecorded" in addition to such a wait, if the
+ *     "worker" while a task waits for a worker; "throttled" while too many attempts of the step are
+ *     running on its node; "unrecorded" in addition to such a wait, if the
  *     attempt may have begun before a failover; "memory" while waiting for the memory budget;
  *     "cancelled" for a run that is still open an hour after its cancellation; "held" for a run
  *     that a {@linkplain ClusterRecovery restore} holds; or "blocked". Later releases may add kinds
@@ -64,13 +65,13 @@ public record RunActivity(
   /**
    * Returns the time since which this branch has made no progress, or null if it is waiting
    * normally. A branch makes no progress while a side effect runs without reporting or keeps
-   * failing, while a task waits for a worker, or while its code does not finish or is blocked.
+   * failing, while it is throttled or waits for a worker, or while its code does not finish or is blocked.
    * Waiting for a timer, signal, child, permit or other branches is normal, unless the wait is
    * deadlocked, names a queue that does not exist, or holds a message back.
    */
   public @Nullable Instant stuckSince() {
     return switch (kind) {
-      case "effect", "retry", "worker", "compute", "code", "blocked", "cancelled" -> {
+      case "effect", "retry", "worker", "throttled", "compute", "code", "blocked", "cancelled" -> {
         Instant startTime = failingSince == null ? since : failingSince;
         yield reportedAt != null && reportedAt.isAfter(startTime) ? reportedAt : startTime;
       }
@@ -153,6 +154,8 @@ public record RunActivity(
       case "queue" -> "waits in queue " + name;
       case "worker" ->
           "waits for a worker for task " + name + (attempt > 1 ? ", attempt " + attempt : "");
+      case "throttled" ->
+          "waits for other calls of step " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "paused" -> "paused before step " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "unrecorded" -> "may have begun effect " + name + " before a failover";
       case "compute" -> "computes " + name;

@@ -14,13 +14,13 @@ import org.slf4j.Logger;
  * Transfers the leadership of a node that is drained or set aside, if another voter is fit to lead.
  *
  * <p>An owner first hands off its slots: if its log hangs, it cannot do that in a later term.
- * Without owners, a transfer interrupts all side effects, so the leader first lets the at-most-once
- * effects finish, and stays if they do not.
+ * Without owners, a transfer interrupts all side effects, so the leader first lets its steps finish,
+ * and stays if they do not. A node that an operator has drained stays only for at-most-once steps.
  */
 final class StepAside {
   private static final Logger LOG = QueuedLog.of(StepAside.class);
   private static final long HANDOFF_MS = 1_500;
-  private static final long AT_MOST_ONCE_MS = 10_000;
+  private static final long DRAIN_MS = 10_000;
   private static final long GIVE_UP_MS = 20_000;
   private static final long RETRY_MS = 60_000;
 
@@ -90,7 +90,10 @@ final class StepAside {
   private Phase transferIfReady(long successor, long elapsedMs) {
     boolean ready =
         ownership.execution().followsLeadership()
-            ? runs.pauseAtMostOnce()
+            ? runs.tryPauseEffects(DRAIN_MS - elapsedMs)
+                || elapsedMs >= DRAIN_MS
+                    && ownership.slowNodes().isDrained()
+                    && !runs.hasAtMostOnceInFlight()
             : !ownership.ownsAnyWorkflows() || elapsedMs >= HANDOFF_MS;
     if (ready) {
       LOG.info("Node {} steps aside, and transfers leadership", name);
@@ -98,17 +101,15 @@ final class StepAside {
       transfer.accept(successor);
       return Phase.TRANSFERRING;
     }
-    if (elapsedMs < AT_MOST_ONCE_MS) {
+    if (elapsedMs < DRAIN_MS) {
       return Phase.PREPARING;
     }
-    LOG.warn(
-        "Node {} remains leader for another minute: a transfer would interrupt an at-most-once side effect",
-        name);
+    LOG.warn("Node {} remains leader for another minute: a transfer would interrupt a step", name);
     return resume(Phase.BACKING_OFF);
   }
 
   private Phase resume(Phase next) {
-    runs.resumeAtMostOnce();
+    runs.resumeEffects();
     return next;
   }
 }

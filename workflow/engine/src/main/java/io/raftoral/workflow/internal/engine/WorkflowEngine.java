@@ -755,13 +755,15 @@ public final class WorkflowEngine implements StateMachine {
     return openBatch.isHeldByCurrentThread();
   }
 
-  /**
-   * Starts no more at-most-once side effects, and returns whether those in flight have finished;
-   * see {@link Runs#tryDrain}.
-   */
+  /** Like {@link #tryDrain(long)}, for a caller that does not wait for a deadline. */
   public boolean tryDrain() {
+    return tryDrain(Long.MAX_VALUE);
+  }
+
+  /** Drains this node for its shutdown, and returns whether it can stop: {@link Runs#tryDrain}. */
+  public boolean tryDrain(long remainingMs) {
     Runs bound = runs();
-    return bound == null || bound.tryDrain();
+    return bound == null || bound.tryDrain(remainingMs);
   }
 
   /** Stops side effects permanently, because the node is about to close. */

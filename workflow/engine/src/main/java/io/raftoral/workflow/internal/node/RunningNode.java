@@ -21,6 +21,7 @@ import io.raftoral.workflow.internal.engine.owners.Ownership;
 import io.raftoral.workflow.internal.metrics.Measurements;
 import io.raftoral.workflow.internal.metrics.MetricsSource;
 import io.raftoral.workflow.internal.spi.ConsoleProvider;
+import io.raftoral.workflow.internal.spi.Current;
 import io.raftoral.workflow.internal.spi.HostPort;
 import io.raftoral.workflow.internal.spi.NodeSettings;
 import io.raftoral.workflow.internal.support.Futures;
@@ -46,6 +47,7 @@ import org.slf4j.Logger;
  * node would be harder to diagnose.
  */
 final class RunningNode implements RaftoralNode, MetricsSource {
+  private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(20);
   private static final Logger log = QueuedLog.of(RunningNode.class);
 
   /**
@@ -322,14 +324,14 @@ final class RunningNode implements RaftoralNode, MetricsSource {
 
   @Override
   public void close(Duration drain) {
-    if (state.get() == State.RUNNING) {
-      drain(Deadline.after(drain));
+    // A side effect that closes its node would wait for itself.
+    if (drain.isPositive() && !Current.EFFECT.isBound()) {
+      Deadline deadline = Deadline.after(drain);
+      await(
+          () -> state.get() != State.RUNNING || components.engine.tryDrain(deadline.leftMs()),
+          deadline);
     }
-    close();
-  }
-
-  private void drain(Deadline deadline) {
-    await(components.engine::tryDrain, deadline);
+    stopOnce();
   }
 
   private static void await(BooleanSupplier condition, Deadline deadline) {
@@ -342,6 +344,10 @@ final class RunningNode implements RaftoralNode, MetricsSource {
 
   @Override
   public void close() {
+    close(DEFAULT_DRAIN);
+  }
+
+  private void stopOnce() {
     State before = state.getAndSet(State.STOPPED);
     if (before != State.STOPPED) {
       runStop(() -> shutDown(before));

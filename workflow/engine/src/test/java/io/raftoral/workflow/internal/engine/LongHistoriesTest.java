@@ -171,7 +171,8 @@ class LongHistoriesTest {
         .map(NodeProblem::message)
         .anyMatch(message -> message.contains("workflow \"import\" is charged"));
 
-    List<String> ids = IntStream.range(0, 20).mapToObj(i -> "p" + i).toList();
+    // An eighth of the budget holds two runs with a call in flight.
+    List<String> ids = List.of("p1", "p2");
     ids.forEach(id -> start("payment", id, 0));
     cluster.advance(350);
     assertThat(ids).map(id -> cluster.describe(1, id).result()).containsOnly("\"done\"");

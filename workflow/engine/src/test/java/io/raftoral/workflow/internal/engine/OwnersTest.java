@@ -472,8 +472,11 @@ class OwnersTest {
 
     var _ = cluster.engine(1).tryDrain();
     cluster.advance(1_000);
+    assertThat(cluster.engine(1).tryDrain()).isFalse();
 
-    assertThat(cluster.engine(1).tryDrain()).as("the next leader may repeat that effect").isTrue();
+    cluster.world.unblock();
+    cluster.settle();
+    assertThat(cluster.engine(1).tryDrain()).isTrue();
   }
 
   private static List<TypeVersion> withoutOwners(List<TypeVersion> types) {

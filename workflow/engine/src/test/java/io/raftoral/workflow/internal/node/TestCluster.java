@@ -173,7 +173,7 @@ final class TestCluster implements AutoCloseable {
 
   void stop(RaftoralNode node) {
     running.remove(node.name());
-    node.close();
+    node.close(Duration.ZERO);
     leaderTerms.remove(node.name());
   }
 

@@ -17,6 +17,7 @@ import io.raftoral.workflow.internal.engine.cluster.Proposer;
 import io.raftoral.workflow.internal.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.internal.engine.limiter.EffectPermits;
 import io.raftoral.workflow.internal.engine.limiter.LingerBuffer;
+import io.raftoral.workflow.internal.engine.limiter.StepLimiter;
 import io.raftoral.workflow.internal.engine.oldruns.OldRuns;
 import io.raftoral.workflow.internal.engine.operation.RunCode;
 import io.raftoral.workflow.internal.engine.owners.Ownership;
@@ -32,6 +33,7 @@ import io.raftoral.workflow.internal.engine.replica.RunServices;
 import io.raftoral.workflow.internal.engine.replica.ShadowWakeups;
 import io.raftoral.workflow.internal.engine.replica.Watchdog;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.engine.runtime.RepeatedLines;
 import io.raftoral.workflow.internal.engine.state.model.Applied;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Command;
@@ -166,7 +168,9 @@ public final class Runs {
             changes,
             crashGuard,
             new ResultOffers(runtime),
-            memory);
+            memory,
+            new StepLimiter(runtime, memory::maxCalls),
+            new RepeatedLines(runtime));
     warnings = new WarningReporter(services);
 
     sleeping = new SleepingRuns(services, hosts.values(), memory, hold);
@@ -629,6 +633,7 @@ public final class Runs {
     pendingActivations.clear();
     watchdog.stop();
     memory.stop();
+    services.repeatedLines().summarize();
     versionProbe.stop(abandon);
     replays.stop(abandon);
     queryReplicas.stop(abandon);
@@ -666,16 +671,35 @@ public final class Runs {
     return term;
   }
 
-  /** Starts no more at-most-once effects, and returns whether those in flight have finished. */
-  public boolean pauseAtMostOnce() {
-    services.effectAdmission().setAtMostOncePaused(true);
-    return hosts.values().stream().noneMatch(RunHost::hasAtMostOnceInFlight);
+  /**
+   * Starts or continues draining for a planned leadership transfer. The caller polls until this
+   * method returns true, and finally calls {@link #resumeEffects}.
+   *
+   * @return whether a transfer would now interrupt no step, except for tasks that can be adopted
+   */
+  public boolean tryPauseEffects(long remainingMs) {
+    services.effectAdmission().drain(remainingMs, false);
+    return !hasStepInFlight() && services.tasks().tryRecordAll();
   }
 
-  /** Undoes {@link #pauseAtMostOnce}. */
-  public void resumeAtMostOnce() {
-    services.effectAdmission().setAtMostOncePaused(false);
-    hosts.values().forEach(RunHost::onEffectsReleased);
+  /** Undoes {@link #tryPauseEffects}. */
+  public void resumeEffects() {
+    if (services.effectAdmission().tryEndDrain()) {
+      services.tasks().reopen();
+      hosts.values().forEach(RunHost::onEffectsReleased);
+    }
+  }
+
+  /** Whether an at-most-once effect is running, or its outcome is not committed. */
+  public boolean hasAtMostOnceInFlight() {
+    return hosts.values().stream().anyMatch(RunHost::hasAtMostOnceInFlight);
+  }
+
+  /** A running body lets others start during a drain, also in runs that were already checked. */
+  private boolean hasStepInFlight() {
+    return services.effectAdmission().hasLocalRunning()
+        || hosts.values().stream().anyMatch(RunHost::hasLocalOrAtMostOnceInFlight)
+        || services.effectAdmission().hasLocalRunning();
   }
 
   /** Permanently stops all side effects because the node is about to close. */
@@ -692,8 +716,8 @@ public final class Runs {
    * Starts or continues draining this node for shutdown. The caller polls until this method returns
    * true.
    *
-   * <p>If only the leader executes workflows, no further at-most-once effect starts. Other effects
-   * still start, because the next leader can repeat them.
+   * <p>If only the leader executes workflows, it waits for its local steps and at-most-once tasks.
+   * Short steps still start while it waits for a long one.
    *
    * <p>If all nodes execute workflows, no effect starts, and this process hands off each slot as
    * soon as it has nothing in flight. If no node takes the slots, this process waits for their
@@ -701,15 +725,19 @@ public final class Runs {
    *
    * @return whether the outcomes of the effects in flight are committed, so that the node can stop
    */
-  public boolean tryDrain() {
+  public boolean tryDrain(long remainingMs) {
     Ownership ownership = services.ownership();
     boolean shared = ownership.isShared();
-    services.effectAdmission().drain(shared);
+    if (shared) {
+      services.effectAdmission().drainAll();
+    }
+    services.effectAdmission().drain(remainingMs, true);
     services.permits().beginShutdown();
     boolean busy =
         ownership.ownsAnyWorkflows()
-            && hosts.values().stream()
-                .anyMatch(shared ? RunHost::hasEffectInFlight : RunHost::hasAtMostOnceInFlight);
+            && (shared
+                ? hosts.values().stream().anyMatch(RunHost::hasEffectInFlight)
+                : hasStepInFlight());
     return ownership.execution().tryDrain(busy);
   }
 

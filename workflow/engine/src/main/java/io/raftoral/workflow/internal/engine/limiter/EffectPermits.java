@@ -365,7 +365,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
 
     /**
-     * Delays the release after an interrupt: the remote service may still be processing the call.
+     * Delays the release after an interrupt or a lost reply: the remote service may still be
+     * processing the call.
      */
     public void releaseAfterInterrupt(long startedMs) {
       long remainingMs = startedMs + reader.permitRetentionMs(entry.queue()) - clock.nowMs();

@@ -10,6 +10,7 @@ import io.raftoral.workflow.internal.engine.replica.WorkflowLog;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.internal.spi.Current;
+import io.raftoral.workflow.internal.wire.Result;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
@@ -187,7 +188,16 @@ abstract sealed class AttemptExecution<R extends @Nullable Object>
       timeoutTimer.cancel();
     }
     progress.end();
-    branch.effects().onBodyReturned(running, codeEnd.thrown != null && mayHaveStarted());
+    Throwable thrown = codeEnd.thrown;
+    boolean lostReply =
+        thrown != null
+            && running.hasQueuePermit()
+            && new FailureFacts(toFailure(thrown), options.retry()).mayStillRun();
+    branch.effects().onBodyReturned(running, thrown != null && mayHaveStarted(), lostReply);
+  }
+
+  Result.Failure toFailure(Throwable thrown) {
+    return Result.Failure.of(thrown);
   }
 
   /** Runs the code on a separate thread while this thread handles signals and updates. */

@@ -292,7 +292,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
   private Result.Failure logFailure(Throwable thrown) {
     try (WorkflowLog.MdcScope _ =
         WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
-      Result.Failure failure = context.logFailure(attempt.description(), thrown);
+      Result.Failure failure = context.logFailure(options.name(), attempt.description(), thrown);
       // Another attempt would repeat the part of the work that may have taken effect.
       return thrown instanceof OutcomeUnknownException
           ? RetryRules.markNonRetryable(failure, "")
@@ -545,7 +545,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
                     attempt.isFirstExecution()))
         .setOperationKey(attempt.operationKey())
         .setFirstPosition(attempt.firstPosition)
-        .setDeadlineMs(attempt.deadlineMs == FailureHandling.NO_DEADLINE ? 0 : attempt.deadlineMs)
+        .setDeadlineMs(
+            attempt.deadlineMs == FailureHandling.NO_DEADLINE ? 0 : attempt.firstDeadlineMs)
         .build();
   }
 }

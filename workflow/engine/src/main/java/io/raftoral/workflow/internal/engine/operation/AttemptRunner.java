@@ -5,6 +5,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.internal.engine.cluster.GroupClock;
 import io.raftoral.workflow.internal.engine.limiter.EffectPermits;
+import io.raftoral.workflow.internal.engine.limiter.StepLimiter;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchEffects;
 import io.raftoral.workflow.internal.engine.replica.HandoffBarrier;
@@ -14,6 +15,7 @@ import io.raftoral.workflow.internal.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.task.TaskBoard;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.PauseQueues;
 import io.raftoral.workflow.internal.wire.Result;
 import java.util.Objects;
@@ -23,11 +25,13 @@ import org.slf4j.Logger;
 
 /**
  * Takes an {@link EffectAttempt} through the waits that precede its body: for a slot move, the end
- * of a pause, a queue permit, a thread or a worker, the commit of earlier outcomes, and the
+ * of a pause, a queue or step permit, a thread or a worker, the commit of earlier outcomes, and the
  * <i>intent</i> of an at-most-once effect. Confined to the branch's thread.
  */
 final class AttemptRunner<T extends @Nullable Object> {
   private static final long MOVE_POLL_MS = 20;
+  private static final long MEMORY_POLL_MS = 250;
+  private static final int MAX_MEMORY_POLLS = 20;
 
   private static final Logger LOG = QueuedLog.of(AttemptRunner.class);
 
@@ -39,6 +43,9 @@ final class AttemptRunner<T extends @Nullable Object> {
 
   /** The body of a task, once the attempt has been offered to workers. */
   private @Nullable RemoteBody<T> remote;
+
+  /** Whether earlier outcomes are committed, and the attempt has handled no message since. */
+  private boolean isCommitted;
 
   AttemptRunner(
       RunContext context,
@@ -70,9 +77,12 @@ final class AttemptRunner<T extends @Nullable Object> {
         return unstarted;
       }
       try {
-        return options.queueEntry() == null
+        if (options.queueEntry() != null) {
+          return runInQueue(options.queueEntry());
+        }
+        return options.task() != null || branch.journal().hasIntent()
             ? runWhenThreadIsFree(null, held ? waitedMs() : 0)
-            : runInQueue(options.queueEntry());
+            : runWithinStepLimit(held ? waitedMs() : 0);
       } catch (BranchEffects.TypePaused _) {
         // The attempt has returned its permit, thread and worker, which other types may need.
         held = true;
@@ -249,6 +259,69 @@ final class AttemptRunner<T extends @Nullable Object> {
         : null;
   }
 
+  /** Waits for memory and for a permit of the {@link StepLimiter}, then runs the attempt. */
+  private Outcome runWithinStepLimit(long pausedMs) {
+    branch.journal().awaitOutputCommit();
+    boolean hasWaited = awaitMemory();
+    StepLimiter.Permit permit =
+        branch.effects().requestStepPermit(options.qualifiedName(context.workflowType()));
+    StepLimiter.Signal signal = StepLimiter.Signal.NONE;
+    try {
+      long extensionMs = pausedMs;
+      hasWaited |= permit.isDelayed();
+      if (hasWaited) {
+        attempt.handleSignalsUntil(() -> isStopped() || permit.isGranted(), true);
+        if (isCancelled()) {
+          return cancelBeforeStart();
+        }
+        extensionMs = waitedMs();
+        // An older release would take a postponed deadline for a change of the code.
+        if (context.services().capabilities().format() >= Format.ELEVENTH) {
+          attempt.postponeDeadline(extensionMs);
+          extensionMs = 0;
+        }
+      }
+      isCommitted = !hasWaited && !options.platformThread();
+      Outcome outcome = runWhenThreadIsFree(null, extensionMs);
+      signal = signalOf(outcome);
+      return outcome;
+    } finally {
+      isCommitted = false;
+      // An evicted run keeps its permit.
+      if (branch.effects().takeStepPermit() != null) {
+        permit.release(signal);
+      }
+    }
+  }
+
+  /**
+   * Gives the memory budget time to evict this run or others, if many loaded runs have continued at
+   * once. The wait is bounded, because they may all be impossible to evict.
+   *
+   * @return whether it has waited
+   */
+  private boolean awaitMemory() {
+    int polls = 0;
+    while (!branch.effects().tryReserveGrowth() && !isCancelled() && polls++ < MAX_MEMORY_POLLS) {
+      attempt.handleSignalsUntil(
+          this::isCancelled, context.services().clock().nowMs() + MEMORY_POLL_MS, true);
+    }
+    return polls > 0;
+  }
+
+  private StepLimiter.Signal signalOf(Outcome outcome) {
+    BodyExecution<T> body = outcomes.body();
+    if (body == null || body.wasSkipped() || !(outcome instanceof Outcome.EffectDone done)) {
+      return StepLimiter.Signal.NONE;
+    }
+    boolean timedOut =
+        body.timedOut()
+            || done.result() instanceof Result.Unknown
+            || done.result() instanceof Result.Failure failure
+                && new FailureFacts(failure, options.retry()).hasTimedOut();
+    return timedOut ? StepLimiter.Signal.TIMED_OUT : StepLimiter.Signal.FINISHED;
+  }
+
   /** Waits for a queue permit, then runs the attempt. */
   private Outcome runInQueue(QueueEntry entry) {
     boolean claimsPosition = claimsPosition();
@@ -364,7 +437,9 @@ final class AttemptRunner<T extends @Nullable Object> {
    * @param permitRequest the permit to release when the body returns; null if none is needed
    */
   private Outcome run(EffectPermits.@Nullable PermitRequest permitRequest) {
-    branch.journal().awaitOutputCommit();
+    if (!isCommitted) {
+      branch.journal().awaitOutputCommit();
+    }
     if (branch.turn() != null && branch.cancellation().pendingCancel() != null) {
       // A branch that took its turn in the meantime may have decided the join, which cancels this
       // branch.

@@ -11,6 +11,7 @@ import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.internal.engine.runtime.Invariants;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.wire.Result;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -110,6 +111,7 @@ abstract sealed class BodyExecution<T extends @Nullable Object> extends AttemptE
   /** A body that runs on this node. */
   static final class Local<T extends @Nullable Object> extends BodyExecution<T> {
     private final EffectBody<T> body;
+    private final String step;
     private volatile boolean skipped;
 
     /** The attempt as the slow-node detector sees it; null until it has begun. */
@@ -124,6 +126,8 @@ abstract sealed class BodyExecution<T extends @Nullable Object> extends AttemptE
         EffectPermits.@Nullable PermitRequest permit) {
       super(context, options, attempt, limitMs, permit);
       this.body = body;
+      step = options.qualifiedName(context.workflowType());
+      running.setLocalStep(step);
     }
 
     @Override
@@ -139,10 +143,7 @@ abstract sealed class BodyExecution<T extends @Nullable Object> extends AttemptE
               .services()
               .ownership()
               .effectStats()
-              .begin(
-                  context.workflowType() + "." + options.name(),
-                  context.info().run(),
-                  attempt.number() == 1);
+              .begin(step, context.info().run(), attempt.number() == 1);
     }
 
     @Override
@@ -214,6 +215,13 @@ abstract sealed class BodyExecution<T extends @Nullable Object> extends AttemptE
     @Override
     boolean wasSkipped() {
       return false;
+    }
+
+    @Override
+    Result.Failure toFailure(Throwable thrown) {
+      return thrown instanceof RemoteBody.WorkerFailure remote
+          ? remote.failure()
+          : super.toFailure(thrown);
     }
 
     /** Also withdraws the offer, so that no worker can start the task afterwards. */

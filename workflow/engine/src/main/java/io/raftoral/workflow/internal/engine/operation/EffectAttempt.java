@@ -42,8 +42,11 @@ import org.jspecify.annotations.Nullable;
 final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttempt {
   final int number;
 
-  /** The deadline for all attempts, on the group clock. */
-  final long deadlineMs;
+  /** The deadline for all attempts when the call began, on the group clock. */
+  final long firstDeadlineMs;
+
+  /** That deadline, postponed by the time for which attempts were throttled. */
+  volatile long deadlineMs;
 
   /** Describes the preceding failed attempts; null for the first attempt. */
   final Operation.@Nullable FailedAttempts failing;
@@ -136,6 +139,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     this.context = context;
     this.options = options;
     this.deadlineMs = deadlineMs;
+    firstDeadlineMs = previous == null ? deadlineMs : previous.firstDeadlineMs;
     this.failing = failing;
     this.previousFailure = previousFailure;
     branch = context.branch();
@@ -325,6 +329,21 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     return "attempt " + number + " of effect " + options.name();
   }
 
+  /** Postpones the deadline for later attempts too. A failure records both deadlines. */
+  void postponeDeadline(long waitedMs) {
+    deadlineMs = deadlineMs == EffectCall.NO_LIMIT ? EffectCall.NO_LIMIT : deadlineMs + waitedMs;
+  }
+
+  private void restoreDeadline(@Nullable FailureHandling recorded) {
+    if (recorded != null
+        && recorded.call() != null
+        && recorded.call().getDeadlineMs() != 0
+        && recorded.deadlineMs() != FailureHandling.NO_DEADLINE) {
+      deadlineMs = firstDeadlineMs;
+      postponeDeadline(recorded.deadlineMs() - recorded.call().getDeadlineMs());
+    }
+  }
+
   void extendDeadline(long waitedMs) {
     finalDeadlineMs = deadlineMs == EffectCall.NO_LIMIT ? RunHead.NEVER : deadlineMs + waitedMs;
   }
@@ -437,6 +456,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
     }
     context.counts().add(done.counts());
     handling = done.handling();
+    restoreDeadline(handling);
     blockOnUnrecordedState();
     // Otherwise the code gets the result first, because it may register the compensation
     // afterwards.

@@ -57,6 +57,11 @@ record EffectOptions<T extends @Nullable Object>(
   /** The attempts of a step for which the caller of an update is waiting, unless it is in doubt. */
   static final RetryPolicy UPDATE_RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
 
+  /** Names the step in the node's statistics and limits. */
+  String qualifiedName(String workflowType) {
+    return workflowType + "." + name;
+  }
+
   /** Whether no warning needs to name the step. */
   boolean leavesNothing() {
     return readOnly || body instanceof LibraryStep.Harmless;

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -39,6 +40,16 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
           NoRouteToHostException.class.getName(),
           UnknownHostException.class.getName(),
           UnresolvedAddressException.class.getName());
+
+  /** The names that Java, Python and gRPC clients give a timeout, as type and message. */
+  private static final Pattern TIMEOUT =
+      Pattern.compile("\\S*Timeout(Exception|Error)?: |\\S+: DEADLINE_EXCEEDED");
+
+  /** Likewise for a connection that broke after it was established. */
+  private static final Pattern BROKEN_CONNECTION =
+      Pattern.compile(
+          "\\S*(NoHttpResponse|ConnectionClosed|PrematureClose|ClosedChannel|ConnectionReset"
+              + "|BrokenPipe|RemoteDisconnected)\\w*: |\\S+: (Connection reset|Broken pipe)");
 
   private static final List<String> FUTURE_WRAPPERS =
       List.of(CompletionException.class.getName(), ExecutionException.class.getName());
@@ -110,6 +121,21 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
                     // Its subclasses mean that no connection was established.
                     || each.type().equals(SocketException.class.getName())
                     || each.isA(EOFException.class.getName()));
+  }
+
+  /** Whether the called service may still be working on a request that its client has given up. */
+  boolean mayStillRun() {
+    return isLostReply()
+        || !isDefinite() && (hasTimedOut() || hasCauseLike(BROKEN_CONNECTION));
+  }
+
+  /** Whether the engine or the client has stopped waiting, for a connection or for a response. */
+  boolean hasTimedOut() {
+    return hasCauseLike(TIMEOUT);
+  }
+
+  private boolean hasCauseLike(Pattern start) {
+    return causes().anyMatch(each -> start.matcher(each.type() + ": " + each.message()).lookingAt());
   }
 
   /** Whether the code lists the failure, or it shows that no request was sent. */

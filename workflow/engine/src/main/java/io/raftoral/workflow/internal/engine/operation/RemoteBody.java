@@ -4,6 +4,7 @@ import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.internal.engine.replica.Branch;
@@ -242,10 +243,15 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
             withCodec(progress, bodyThread, () -> prepare(effect, progress)), progress, bodyThread);
       }
       TaskReport report = awaitReport(progress);
-      return accept(
-          report,
-          effect,
-          withCodecOrMalformed(progress, bodyThread, Objects.requireNonNull(report.result())));
+      Result result =
+          withCodecOrMalformed(progress, bodyThread, Objects.requireNonNull(report.result()));
+      // After an interrupt or a lost reply, the called service may still be busy.
+      if (result instanceof Result.Failure failure
+          && !branch.effects().isStopping()
+          && !new FailureFacts(failure, RetryPolicy.NONE).mayStillRun()) {
+        recorder.onResult();
+      }
+      return accept(report, effect, result);
     } finally {
       transfers.end(progress, resultJson != null);
 
@@ -327,8 +333,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         progress.reportSealed(news.progress());
       }
       if (news.report() != null) {
-        // After an interrupt, a failure leaves open whether the called service is still busy.
-        if (!stopping || news.report().result() instanceof Result.Value) {
+        if (news.report().result() instanceof Result.Value) {
           recorder.onResult();
         }
         return news.report();

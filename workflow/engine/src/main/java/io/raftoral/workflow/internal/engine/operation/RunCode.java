@@ -401,7 +401,7 @@ public final class RunCode implements RunProgram {
    */
   private Outcome.Ended logEnd(Outcome.Ended end) {
     if (end.result() instanceof Result.Failure failure && end.status() != RunStatus.CANCELLED) {
-      services.logFailure(info.toString(), failure);
+      services.logFailure("runs of " + info.type(), info.toString(), failure);
     }
     return end;
   }

@@ -529,7 +529,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                   } catch (Throwable thrown) {
                     // Record errors too: otherwise only the active replica would throw, and all
                     // others would diverge.
-                    result = logFailure("computation " + name, thrown);
+                    result = logFailure(name, "computation " + name, thrown);
                   }
                   return new Outcome.Computed(name, result);
                 });

@@ -196,12 +196,12 @@ abstract class RunEnvironment {
    * Logs an exception that only this node sees, and converts it to the form that the journal
    * stores.
    */
-  Result.Failure logFailure(String what, Throwable thrown) {
+  Result.Failure logFailure(String name, String what, Throwable thrown) {
     Result.Failure failure =
         thrown instanceof RemoteBody.WorkerFailure remote
             ? remote.failure()
             : Result.Failure.of(thrown);
-    services.logFailure(what + " of " + info.workflowId(), failure);
+    services.logFailure(info.type() + "." + name, what + " of " + info.workflowId(), failure);
     return failure;
   }
 

@@ -28,6 +28,7 @@ public final class EffectStats {
   private static final int OVERDUE_FACTOR = 10;
   private static final long MIN_OVERDUE_MS = 2_000;
   private static final int MEAN_WEIGHT = 8;
+  private static final int SLOWEST_WEIGHT = 32;
 
   /** An effect without attempts is forgotten after this time. */
   private static final long IDLE_MS = 25_000;
@@ -54,6 +55,9 @@ public final class EffectStats {
     long peersStarted;
     long peersSucceeded;
     long overdueMs = MIN_OVERDUE_MS;
+
+    /** The longest duration of an attempt, which decays with each later one; -1 before any. */
+    long slowestMs = -1;
 
     /** Whether the peers were succeeding when the streak's latest attempt started. */
     boolean peersSucceed;
@@ -124,6 +128,10 @@ public final class EffectStats {
         EffectReport.Builder report = effect.report;
         if (ending != Ending.IGNORED) {
           report.setLastFailed(ending == Ending.FAILED);
+          effect.slowestMs =
+              Math.max(
+                  effect.lastActiveMs - startMs,
+                  effect.slowestMs - Math.ceilDiv(effect.slowestMs, SLOWEST_WEIGHT));
         }
         if (first && ending == Ending.IGNORED) {
           report.setStarted(report.getStarted() - 1);
@@ -190,6 +198,14 @@ public final class EffectStats {
       return (local == null ? reportOf(node, name) : local.report).getLastFailed();
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Returns how long the slowest recent attempts of an effect took here; -1 if it is unknown. */
+  public long slowestRecentMs(String name) {
+    try (ShortLock _ = lock.hold()) {
+      Effect effect = effects.get(name);
+      return effect == null ? -1 : effect.slowestMs;
     }
   }
 

@@ -282,6 +282,11 @@ public final class SlowNodes {
             && !now.getCause().equals(Outliers.EFFECTS);
   }
 
+  /** Whether an operator has drained this node. */
+  public boolean isDrained() {
+    return drained.contains(self.node());
+  }
+
   /** Returns another voter that is fit to lead, or {@link Message#NOBODY}. */
   public long successor() {
     return successor;

@@ -957,7 +957,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     if (finished || !cancellation().isShielded()) {
       return 0;
     }
-    if (effects.awaitedPermit() != null || effects.awaitedWorker() != null) {
+    if (effects.isWaitingToStart()) {
       return nowMs;
     }
     Operation.Span attempt = effects.span();

@@ -4,6 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.internal.engine.limiter.EffectPermits;
+import io.raftoral.workflow.internal.engine.limiter.StepLimiter;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.internal.engine.runtime.Invariants;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
@@ -62,7 +63,13 @@ public final class BranchEffects {
   /** The position of the outcome of the most recently started effect. */
   @GuardedByRun private long lastEffectPosition;
 
+  /** The same for effects whose bodies run on this node. */
+  @GuardedByRun private long lastLocalPosition;
+
   @GuardedByRun private @Nullable RunningEffect running;
+
+  /** The step permit that the current attempt holds or is waiting for, or null. */
+  @GuardedByRun private StepLimiter.@Nullable Permit stepPermit;
 
   /** The queue permit that the next effect is waiting for, or null. */
   @GuardedByRun private EffectPermits.@Nullable PermitRequest awaitedPermit;
@@ -117,6 +124,10 @@ public final class BranchEffects {
     /** The queue permit to release when the body returns; null if there is none. */
     private final EffectPermits.@Nullable PermitRequest permit;
 
+    /** The workflow type and step of a body that runs on this node; otherwise null. */
+    private @Nullable String localStep;
+
+    private long chargedBytes;
     private long token;
     private volatile boolean finished;
 
@@ -159,6 +170,15 @@ public final class BranchEffects {
       this.cancellable = cancellable;
       this.timeoutMs = timeoutMs;
       this.cancellationWaitMs = cancellationWaitMs;
+    }
+
+    /** Declares, before the effect begins, that it is the body of a local step. */
+    public void setLocalStep(String step) {
+      localStep = step;
+    }
+
+    public boolean hasQueuePermit() {
+      return permit != null;
     }
 
     /** Returns the fencing token. */
@@ -265,6 +285,7 @@ public final class BranchEffects {
       long position = branch.journal().position();
       executionRightPosition = Math.min(executionRightPosition, position);
       lastEffectPosition = Math.min(lastEffectPosition, position);
+      lastLocalPosition = Math.min(lastLocalPosition, position);
     }
   }
 
@@ -275,6 +296,7 @@ public final class BranchEffects {
   void inheritUnconfirmed(BranchEffects removed) {
     executionRightPosition = Math.max(executionRightPosition, removed.executionRightPosition);
     lastEffectPosition = Math.max(lastEffectPosition, removed.lastEffectPosition);
+    lastLocalPosition = Math.max(lastLocalPosition, removed.lastLocalPosition);
   }
 
   /** Returns the state of the execution right for the branch's next position. */
@@ -426,6 +448,38 @@ public final class BranchEffects {
     }
   }
 
+  /** Requests a permit of the {@link StepLimiter}, or claims the one from before an eviction. */
+  public StepLimiter.Permit requestStepPermit(String step) {
+    try (ShortLock _ = host.hold()) {
+      branch.incarnation().checkAlive();
+      StepLimiter.Permit permit = host.residency().claimPermit(branch.path(), step);
+      if (permit == null) {
+        permit = services.stepLimiter().request(step, branch::wakeUp);
+      } else {
+        permit.onGranted(branch::wakeUp);
+      }
+      stepPermit = permit;
+      return permit;
+    }
+  }
+
+  /** Returns the step permit, which the caller then has to release; null if there is none. */
+  public StepLimiter.@Nullable Permit takeStepPermit() {
+    try (ShortLock _ = host.hold()) {
+      StepLimiter.Permit taken = stepPermit;
+      stepPermit = null;
+      return taken;
+    }
+  }
+
+  /** Returns whether the run has the memory to execute a step. */
+  public boolean tryReserveGrowth() {
+    try (ShortLock _ = host.hold()) {
+      branch.incarnation().checkAlive();
+      return host.residency().tryReserveGrowth();
+    }
+  }
+
   /** Records the task for which the next effect is waiting for a worker; null clears it. */
   public void setAwaitedWorker(TaskBoard.@Nullable Offer offer) {
     try (ShortLock _ = host.hold()) {
@@ -475,7 +529,9 @@ public final class BranchEffects {
         || !isInFlight()
             && (services.effectAdmission().isDrainingAll()
                 || services.handoffBarrier().tryMarkReady(branch))
-        || !services.effectAdmission().tryStart(branch, epoch())) {
+        || !services
+            .effectAdmission()
+            .tryStart(branch, epoch(), effect.localStep, hasUnconfirmedAtMostOnce())) {
       return false;
     }
     if (Invariants.ENABLED) {
@@ -489,6 +545,10 @@ public final class BranchEffects {
     effect.span = Operation.Span.of(services.clock().nowMs(), effect.timeoutMs);
     running = effect;
     lastEffectPosition = outcomePosition();
+    if (effect.localStep != null) {
+      effect.chargedBytes = branch.incarnation().callBytes(branch);
+      branch.incarnation().chargeBytes(effect.chargedBytes);
+    }
     if (executionRight == ExecutionRight.HELD) {
       executionRight = ExecutionRight.USED;
     }
@@ -504,7 +564,7 @@ public final class BranchEffects {
           if (isStillAwaited(effect)) {
             branch.runInContext(body);
           } else {
-            onBodyReturned(effect, false);
+            onBodyReturned(effect, false, false);
           }
           try (ShortLock _ = host.hold()) {
             effect.finished = true;
@@ -538,11 +598,12 @@ public final class BranchEffects {
    *
    * @param failed whether the body started and threw; after an interrupt, the remote service may
    *     still be processing the call
+   * @param lostReply whether the exception shows that even without an interrupt
    */
-  public void onBodyReturned(RunningEffect effect, boolean failed) {
-    boolean failedAfterInterrupt;
+  public void onBodyReturned(RunningEffect effect, boolean failed, boolean lostReply) {
+    boolean mayStillRun;
     try (ShortLock _ = host.hold()) {
-      failedAfterInterrupt = failed && (effect.state.isInterrupted() || effect.abandoned);
+      mayStillRun = failed && (lostReply || effect.state.isInterrupted() || effect.abandoned);
       if (Invariants.ENABLED) {
         host.checkInvariant(!effect.returned, "a body releases its permit once");
       }
@@ -554,7 +615,7 @@ public final class BranchEffects {
         services.abandonedEffects().onReturned();
       }
     }
-    if (effect.permit != null && failedAfterInterrupt && effect.span != null) {
+    if (effect.permit != null && mayStillRun && effect.span != null) {
       effect.permit.releaseAfterInterrupt(effect.span.sinceMs());
     } else if (effect.permit != null) {
       effect.permit.passOnOrRelease();
@@ -574,6 +635,10 @@ public final class BranchEffects {
    */
   public void end() {
     try (ShortLock _ = host.hold()) {
+      if (running != null && running.localStep != null) {
+        lastLocalPosition = outcomePosition();
+        branch.incarnation().chargeBytes(-running.chargedBytes);
+      }
       running = null;
       branch.incarnation().endEffect();
       // Signals and updates handled during the effect have taken the preceding positions.
@@ -611,6 +676,23 @@ public final class BranchEffects {
     return running != null
         || hasUnconfirmedAtMostOnce()
         || !branch.journal().writer().isConfirmed(lastEffectPosition);
+  }
+
+  boolean isLocalOrAtMostOnceInFlight() {
+    return running != null && running.localStep != null
+        || hasUnconfirmedAtMostOnce()
+        || !branch.journal().writer().isConfirmed(lastLocalPosition);
+  }
+
+  /** Whether the next effect is waiting for a queue permit, a worker or a step permit. */
+  boolean isWaitingToStart() {
+    return awaitedPermit != null
+        || awaitedWorker != null
+        || stepPermit != null && !stepPermit.isGranted();
+  }
+
+  StepLimiter.@Nullable Permit stepPermit() {
+    return stepPermit;
   }
 
   /** Returns the queue permit that the next effect is waiting for, or null. */
@@ -782,7 +864,9 @@ public final class BranchEffects {
   }
 
   private void scheduleAbandon(RunningEffect effect, long delayMs) {
-    services.runtime().schedule(delayMs, () -> abandonIfStuck(effect));
+    // On a busy node, a body that honours its interrupt may still be waiting for a carrier.
+    EngineRuntime runtime = services.runtime();
+    runtime.schedule(delayMs, () -> runtime.runAfterReadyThreads(() -> abandonIfStuck(effect)));
   }
 
   /** Lets the branch continue without an effect that was interrupted and has not returned. */
@@ -798,15 +882,19 @@ public final class BranchEffects {
       }
       String id = host.info().workflowId();
       if (!services.abandonedEffects().hasCapacity()) {
-        LOG.warn(
-            "{} is blocked by {}, which ignores its interrupt: the limit of {} abandoned effects is reached",
-            id,
-            effect.name,
-            AbandonedEffects.LIMIT);
+        if (services.repeatedLines().admit(LOG, "runs that wait for interrupted effects")) {
+          LOG.warn(
+              "{} waits for {}, which has not returned after an interrupt: the limit of {} abandoned effects is reached",
+              id,
+              effect.name,
+              AbandonedEffects.LIMIT);
+        }
         scheduleAbandon(effect, ABANDON_RETRY_MS);
         return;
       }
-      LOG.warn("{} abandons {}, which has not returned after an interrupt", id, effect.name);
+      if (services.repeatedLines().admit(LOG, "abandoned effects")) {
+        LOG.warn("{} abandons {}, which has not returned after an interrupt", id, effect.name);
+      }
       markAbandoned(effect);
       if (effect.thread == null) {
         // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.internal.engine.replica;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.workflow.internal.engine.limiter.DrainPolicy;
 import io.raftoral.workflow.internal.engine.owners.ExecutionStrategy;
 import io.raftoral.workflow.internal.engine.owners.Ownership;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a side effect may start on this node. An effect starts only while this process
@@ -28,6 +31,8 @@ import java.util.TreeMap;
  * hold a run's lock, so the shared lock is released before any call into a run.
  */
 public final class EffectAdmission {
+  private static final long DRAIN_WAKE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private final ShortLock lock = ShortLock.inner();
   private final EngineRuntime runtime;
   private final Ownership ownership;
@@ -41,20 +46,26 @@ public final class EffectAdmission {
   @GuardedBy("lock")
   private Epoch transferredEpoch = Epoch.NONE;
 
-  /** Branches waiting to start an effect in {@link #transferredEpoch}. */
+  /** Branches waiting to start an effect in {@link #transferredEpoch}, or during a drain. */
   @GuardedBy("lock")
-  private final Set<EffectCaller> blockedByTransfer = new LinkedHashSet<>();
+  private final Set<EffectCaller> held = new LinkedHashSet<>();
 
   @GuardedBy("lock")
   private boolean stopped;
 
-  /** Whether this node is shutting down and leaves at-most-once effects to its successor. */
-  private volatile boolean drainingAtMostOnce;
+  /** Null unless this node is draining, for a shutdown or a planned leadership transfer. */
+  @GuardedBy("lock")
+  private @Nullable DrainPolicy drain;
 
-  /** Whether at-most-once effects wait for a planned leadership transfer. */
-  private volatile boolean atMostOncePaused;
+  /** When the branches that the drain holds back were last woken. */
+  @GuardedBy("lock")
+  private long drainWakeNanos;
 
-  /** Whether it leaves all other effects to its successors too. */
+  /** Whether the drain is that of a shutdown, and so does not end. */
+  @GuardedBy("lock")
+  private boolean closing;
+
+  /** Whether this node is shutting down, and leaves all effects to its successors. */
   private volatile boolean drainingAll;
 
   /**
@@ -79,8 +90,11 @@ public final class EffectAdmission {
    * woken when it should retry.
    *
    * @param epoch the epoch in which the effect would run
+   * @param localStep names the step if its body runs on this node
+   * @param hasIntent whether no drain may hold the effect back, because no other node can run it
    */
-  boolean tryStart(EffectCaller branch, Epoch epoch) {
+  boolean tryStart(
+      EffectCaller branch, Epoch epoch, @Nullable String localStep, boolean hasIntent) {
     lock.lock();
     try {
       if (stopped) {
@@ -88,7 +102,7 @@ public final class EffectAdmission {
       }
       // An owner's epoch may have the same number as the transferred term.
       if (epoch.equals(transferredEpoch) && ownership.execution().followsLeadership()) {
-        blockedByTransfer.add(branch);
+        held.add(branch);
         return false;
       }
       if (handoffBarrier.blocks(branch) || !leaseMonitor.watch(epoch)) {
@@ -101,7 +115,15 @@ public final class EffectAdmission {
       if (!ownership.execution().leaseCovers(branch.ownerSlot(), epoch)) {
         return false;
       }
-      effects.addRunning(branch, runtime.nanoTime());
+      if (drain != null && localStep != null && !hasIntent) {
+        long oldestNanos = effects.oldestLocalAgeNanos(runtime.nanoTime());
+        if (oldestNanos < 0
+            || !drain.admits(localStep, TimeUnit.NANOSECONDS.toMillis(oldestNanos))) {
+          held.add(branch);
+          return false;
+        }
+      }
+      effects.addRunning(branch, runtime.nanoTime(), localStep != null);
       leaseMonitor.scheduleCheck();
       return true;
     } finally {
@@ -130,7 +152,9 @@ public final class EffectAdmission {
 
   /** Returns whether the branch may propose the intent of an at-most-once effect. */
   boolean admitsAtMostOnce(EffectCaller branch) {
-    return !drainingAtMostOnce && !atMostOncePaused && !handoffBarrier.blocks(branch);
+    try (ShortLock _ = lock.hold()) {
+      return drain == null && !handoffBarrier.blocks(branch);
+    }
   }
 
   /** Unregisters a branch whose effect has ended or that no longer waits to start one. */
@@ -138,7 +162,7 @@ public final class EffectAdmission {
     lock.lock();
     try {
       effects.remove(branch);
-      blockedByTransfer.remove(branch);
+      held.remove(branch);
     } finally {
       lock.unlock();
     }
@@ -166,11 +190,15 @@ public final class EffectAdmission {
    * have owners.
    */
   public void onOwnershipChanged() {
+    wakeHeld();
+  }
+
+  private void wakeHeld() {
     List<EffectCaller> toWake;
     lock.lock();
     try {
-      toWake = List.copyOf(blockedByTransfer);
-      blockedByTransfer.clear();
+      toWake = List.copyOf(held);
+      held.clear();
     } finally {
       lock.unlock();
     }
@@ -178,21 +206,49 @@ public final class EffectAdmission {
   }
 
   /**
-   * Stops starting at-most-once effects, because they might not finish before the node shuts down.
+   * Starts or continues a drain: no at-most-once effect starts, and only those local steps that the
+   * {@link DrainPolicy} admits. Call this periodically.
    *
-   * @param all whether to stop starting all other effects too, because other processes take over
-   *     the workflows
+   * @param isShutdown false for a drain that {@link #tryEndDrain} may end
    */
-  public void drain(boolean all) {
-    drainingAtMostOnce = true;
-    if (all) {
-      drainingAll = true;
+  public void drain(long remainingMs, boolean isShutdown) {
+    try (ShortLock _ = lock.hold()) {
+      if (drain == null || isShutdown && !closing) {
+        drain = new DrainPolicy(ownership.effectStats(), remainingMs);
+        drainWakeNanos = runtime.nanoTime();
+        closing = isShutdown;
+      }
+      if (isShutdown == closing) {
+        drain.setRemainingMs(remainingMs);
+      }
+      if (runtime.nanoTime() - drainWakeNanos < DRAIN_WAKE_NANOS) {
+        return;
+      }
+      drainWakeNanos = runtime.nanoTime();
+    }
+    wakeHeld();
+  }
+
+  /** Stops starting any effects, because other processes take over the workflows. */
+  public void drainAll() {
+    drainingAll = true;
+  }
+
+  /** Ends a drain, unless the node is shutting down. The caller wakes the waiting runs. */
+  public boolean tryEndDrain() {
+    try (ShortLock _ = lock.hold()) {
+      if (!closing) {
+        drain = null;
+      }
+      return !closing;
     }
   }
 
-  /** Pauses or resumes the start of at-most-once effects. The caller wakes the waiting runs. */
-  public void setAtMostOncePaused(boolean paused) {
-    atMostOncePaused = paused;
+  /** Whether a local body is running. Otherwise a drain admits no new work. */
+  public boolean hasLocalRunning() {
+    try (ShortLock _ = lock.hold()) {
+      return effects.oldestLocalAgeNanos(runtime.nanoTime()) >= 0;
+    }
   }
 
   /** Returns whether only effects with a recorded intent may still start. */

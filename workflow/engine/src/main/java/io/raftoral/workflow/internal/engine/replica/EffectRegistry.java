@@ -15,11 +15,17 @@ final class EffectRegistry {
   /** The start time of each branch's running effect, oldest first. */
   private final Map<EffectCaller, Long> running = new LinkedHashMap<>();
 
+  /** The same for the bodies that run on this node. */
+  private final Map<EffectCaller, Long> local = new LinkedHashMap<>();
+
   /** Branches waiting for a lease or for a slot handoff, in arrival order. */
   private final Set<EffectCaller> waiting = new LinkedHashSet<>();
 
-  void addRunning(EffectCaller branch, long startNanos) {
+  void addRunning(EffectCaller branch, long startNanos, boolean isLocal) {
     running.put(branch, startNanos);
+    if (isLocal) {
+      local.put(branch, startNanos);
+    }
   }
 
   void addWaiting(EffectCaller branch) {
@@ -28,6 +34,7 @@ final class EffectRegistry {
 
   void remove(EffectCaller branch) {
     running.remove(branch);
+    local.remove(branch);
     waiting.remove(branch);
   }
 
@@ -62,6 +69,11 @@ final class EffectRegistry {
   /** Returns how long the oldest running effect has been running, or 0 if there is none. */
   long oldestAgeNanos(long nowNanos) {
     return running.isEmpty() ? 0 : nowNanos - running.values().iterator().next();
+  }
+
+  /** Returns how long the oldest local body has been running, or -1 if there is none. */
+  long oldestLocalAgeNanos(long nowNanos) {
+    return local.isEmpty() ? -1 : nowNanos - local.values().iterator().next();
   }
 
   /** Returns the slots with an effect that has been running for at least {@code minAgeNanos}. */

@@ -35,7 +35,7 @@ public record IdleState(
   public static @Nullable IdleState prepareToSleep(
       RunHost host, RunServices services, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
-      if (host.residency().hasEvictedTasks()) {
+      if (host.residency().hasEvictedSteps()) {
         return null;
       }
       IdleWait evicted = host.residency().idleWait();
@@ -58,9 +58,10 @@ public record IdleState(
       List<Long> awaitedPermits = new ArrayList<>();
       for (Branch branch : incarnation.branches()) {
         if (!branch.isFinished()) {
-          // Only the task board knows that a worker has become available, and it cannot wake a
-          // sleeping run.
-          if (branch.idleUntilMs() == Branch.NOT_IDLE || branch.effects().awaitedWorker() != null) {
+          // Neither the task board nor the step limiter can wake a sleeping run.
+          if (branch.idleUntilMs() == Branch.NOT_IDLE
+              || branch.effects().awaitedWorker() != null
+              || branch.effects().stepPermit() != null) {
             return null;
           }
           EffectPermits.PermitRequest permitRequest = branch.effects().awaitedPermit();

@@ -297,6 +297,11 @@ public final class Incarnation {
     }
   }
 
+  /** Returns what a branch's call in flight adds to the memory estimate. Requires the lock. */
+  long callBytes(Branch branch) {
+    return hasCallStack && branch == main ? 0 : Residency.CALL_STACK_BYTES;
+  }
+
   /** Adjusts the memory estimate when a step starts or stops retrying. */
   public void chargeRetry(boolean starts) {
     chargeBytes(starts ? Residency.RETRY_BYTES : -Residency.RETRY_BYTES);
@@ -306,7 +311,7 @@ public final class Incarnation {
    * Adjusts the run's memory estimate. Small changes are accumulated and charged together, so that
    * most steps take no lock for them.
    */
-  private void chargeBytes(long bytes) {
+  void chargeBytes(long bytes) {
     if (Math.abs(unchargedBytes.addAndGet(bytes)) >= Residency.BRANCH_BYTES) {
       try (ShortLock _ = host.hold()) {
         if (host.isCurrent(this)) {

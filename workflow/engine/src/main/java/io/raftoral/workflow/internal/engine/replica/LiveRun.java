@@ -170,10 +170,10 @@ public record LiveRun(RunHost host, RunServices services, String node) {
               new Operation.Span(effect.span().sinceMs(), RunHead.NEVER),
               effect.failing());
         }
-        if (branch.effects().awaitedWorker() != null) {
+        if (branch.effects().isWaitingToStart()) {
           yield activityOf(
               branch,
-              "worker",
+              branch.effects().awaitedWorker() != null ? "worker" : "throttled",
               effect.name(),
               effect.attempt(),
               new Operation.Span(effect.span().sinceMs(), RunHead.NEVER),

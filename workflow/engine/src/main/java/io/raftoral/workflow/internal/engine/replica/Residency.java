@@ -1,8 +1,10 @@
 package io.raftoral.workflow.internal.engine.replica;
 
 import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.internal.engine.limiter.StepLimiter;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
+import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.task.TaskBoard;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * or something is applied to it. A run that waits for a queue permit would lose its queue position
  * that way, so it is put to {@linkplain SleepScheduler sleep} early instead. A run that waits for a
  * worker is suspended, and its task stays on the {@link TaskBoard}, which has the run loaded again
- * when a worker wants it.
+ * when a worker wants it. Likewise, a run keeps its requests to the {@link StepLimiter}.
  *
  * <p>The size of a loaded run is a constant for each branch, plus twice the JSON of what its code
  * has received: the input, the results of side effects and children, signals, and the present
- * values of variables. The engine cannot see what the code has dropped. A run that has executed a
- * failed attempt is also charged for the stack of that call, and every replica for a step that is
+ * values of variables. The engine cannot see what the code has dropped. A run is also charged for
+ * the stack of each call in flight and of a failed one, and every replica for a step that is
  * retrying, because such runs accumulate.
  *
  * <p>Guarded by the run's lock, unless a method says otherwise.
@@ -58,6 +61,9 @@ public final class Residency implements RunMemory.Resident {
 
   /** How long a proposal to let the run sleep may take before it is repeated. */
   private static final long SLEEP_RETRY_NANOS = 1_000_000_000;
+
+  /** How long a reloaded run has to replay up to the steps whose permits it has kept. */
+  private static final long CLAIM_MS = 5_000;
 
   /** An idle run stays loaded for one {@code idleMs} per this many journal entries. */
   private static final long ENTRIES_PER_IDLE_PERIOD = 100;
@@ -89,6 +95,9 @@ public final class Residency implements RunMemory.Resident {
   /** The tasks that the evicted run still offers to workers. */
   @GuardedByRun private List<TaskBoard.Offer> evictedTasks = List.of();
 
+  /** The step permits that the evicted run's branches were waiting for, until they claim them. */
+  @GuardedByRun private Map<BranchPath, StepLimiter.Permit> keptPermits = Map.of();
+
   /** Since when the run has been queued, on the group's clock. */
   @GuardedByRun private long queuedSinceMs;
 
@@ -116,6 +125,7 @@ public final class Residency implements RunMemory.Resident {
    */
   void close() {
     dropEvictedTasks();
+    dropKeptPermits();
     endSuspension();
     if (account != null) {
       account.close();
@@ -136,7 +146,7 @@ public final class Residency implements RunMemory.Resident {
     for (RunActivity activity : activities) {
       bytes += ENTRY_BYTES + activity.error().length();
     }
-    return bytes + ENTRY_BYTES * evictedTasks.size();
+    return bytes + ENTRY_BYTES * (evictedTasks.size() + keptPermits.size());
   }
 
   private long initialBytes() {
@@ -151,8 +161,12 @@ public final class Residency implements RunMemory.Resident {
     endSuspension();
     sizeBytes = initialBytes();
     // A permit that was granted to a sleeping run is idle until the run claims it.
-    boolean reserved =
-        account == null || account.reserve(host.isActive(), host.hasRetainedQueuePositions());
+    boolean isUrgent = host.hasRetainedQueuePositions() || hasGrantedPermit();
+    boolean reserved = account == null || account.reserve(host.isActive(), isUrgent);
+    if (reserved && !keptPermits.isEmpty()) {
+      Map<BranchPath, StepLimiter.Permit> kept = keptPermits;
+      services.runtime().schedule(CLAIM_MS, () -> dropUnclaimed(kept));
+    }
     if (reserved || !host.isActive()) {
       dropEvictedTasks();
       setActivities(List.of());
@@ -168,6 +182,7 @@ public final class Residency implements RunMemory.Resident {
    */
   void release() {
     dropEvictedTasks();
+    dropKeptPermits();
     endSuspension();
     setActivities(List.of());
     if (account != null) {
@@ -178,6 +193,7 @@ public final class Residency implements RunMemory.Resident {
   /** Called when this node gains or loses ownership of the run. */
   void ownerChanged() {
     dropEvictedTasks();
+    dropKeptPermits();
     if (account != null) {
       account.setOwned(host.isActive());
     }
@@ -194,6 +210,53 @@ public final class Residency implements RunMemory.Resident {
       unload(false);
       host.load();
     }
+  }
+
+  /** Returns whether the run has the memory to execute a step. */
+  public boolean tryReserveGrowth() {
+    return account == null || account.tryReserveGrowth();
+  }
+
+  /** Frees the memory that is reserved for the run's next step, if that is not due. */
+  void onThreadIdle() {
+    Incarnation incarnation = host.incarnation();
+    // A run with many branches has no unused growth, so these loops are short.
+    if (account != null
+        && account.hasUnusedGrowth()
+        && incarnation != null
+        && incarnation.isIdle()
+        && incarnation.branches().stream().allMatch(each -> each.effects().stepPermit() == null)) {
+      account.releaseGrowth();
+    }
+  }
+
+  /** Returns the permit that a branch requested for a step before the run was evicted, or null. */
+  StepLimiter.@Nullable Permit claimPermit(BranchPath branch, String step) {
+    StepLimiter.Permit kept = keptPermits.get(branch);
+    return kept != null && kept.step().equals(step) ? keptPermits.remove(branch) : null;
+  }
+
+  private boolean hasGrantedPermit() {
+    return !keptPermits.isEmpty()
+        && keptPermits.values().stream().anyMatch(StepLimiter.Permit::isGranted);
+  }
+
+  private void dropKeptPermits() {
+    if (!keptPermits.isEmpty()) {
+      Map<BranchPath, StepLimiter.Permit> kept = keptPermits;
+      keptPermits = Map.of();
+      // A release wakes another run, which must not happen under this run's lock.
+      services.runtime().schedule(0, () -> dropUnclaimed(kept));
+    }
+  }
+
+  private void dropUnclaimed(Map<BranchPath, StepLimiter.Permit> kept) {
+    List<StepLimiter.Permit> unclaimed;
+    try (ShortLock _ = host.hold()) {
+      unclaimed = List.copyOf(kept.values());
+      kept.clear();
+    }
+    unclaimed.forEach(permit -> permit.release(StepLimiter.Signal.NONE));
   }
 
   /** Charges a download to {@code transfer}. Returns false if it has to wait for memory. */
@@ -351,27 +414,27 @@ public final class Residency implements RunMemory.Resident {
       return false;
     }
     List<TaskBoard.Offer> evicted =
-        tasks.stream().filter(task -> task.tryEvict(this::resumeForWorker)).toList();
-    suspend(waiting, evicted);
-    if (evicted.size() < tasks.size()) {
-      // A worker has reserved a task in the meantime.
+        tasks.stream().filter(task -> task.tryEvict(this::lockAndResume)).toList();
+    suspend(incarnation, waiting, evicted);
+    if (evicted.size() < tasks.size() || hasGrantedPermit()) {
+      // A worker has reserved a task in the meantime, or a step may start.
       resume();
     }
     return true;
   }
 
-  private void resumeForWorker() {
+  private void lockAndResume() {
     try (ShortLock _ = host.hold()) {
       resume();
     }
   }
 
   /**
-   * Whether the run is evicted and offers tasks. It must not be put to sleep then: nothing would
-   * wake it.
+   * Whether the run is evicted, and waits for a worker or a step permit. It must not be put to sleep
+   * then: nothing would wake it.
    */
-  public boolean hasEvictedTasks() {
-    return !evictedTasks.isEmpty();
+  boolean hasEvictedSteps() {
+    return !evictedTasks.isEmpty() || !keptPermits.isEmpty();
   }
 
   private void dropEvictedTasks() {
@@ -381,9 +444,18 @@ public final class Residency implements RunMemory.Resident {
     }
   }
 
-  private void suspend(IdleWait waiting, List<TaskBoard.Offer> tasks) {
+  private void suspend(Incarnation incarnation, IdleWait waiting, List<TaskBoard.Offer> tasks) {
     List<RunActivity> waitsFor = sleepScheduler.summarizeWaits(host);
+    Map<BranchPath, StepLimiter.Permit> permits = new TreeMap<>();
+    for (Branch branch : incarnation.branches()) {
+      StepLimiter.Permit permit = branch.effects().takeStepPermit();
+      if (permit != null) {
+        permit.onGranted(this::lockAndResume);
+        permits.put(branch.path(), permit);
+      }
+    }
     unload(true);
+    keptPermits = permits.isEmpty() ? Map.of() : permits;
     idleWait = waiting;
     evictedTasks = tasks;
     setActivities(waitsFor);

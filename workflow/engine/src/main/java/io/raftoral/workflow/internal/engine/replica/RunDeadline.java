@@ -506,8 +506,7 @@ final class RunDeadline {
 
   private static boolean mayBeInEffect(Branch branch) {
     return switch (branch.currentOperation()) {
-      case Operation.Effect _ ->
-          branch.effects().awaitedPermit() == null && branch.effects().awaitedWorker() == null;
+      case Operation.Effect _ -> !branch.effects().isWaitingToStart();
       case Operation.Wait _, Operation.AwaitJoin _, Operation.Compute _ -> false;
       case null, default -> true;
     };

@@ -200,6 +200,7 @@ public final class RunHost implements GuardedRun {
 
   /** Called when a thread of the run starts to wait for an external event. */
   void onThreadIdle() {
+    residency.onThreadIdle();
     sleepScheduler.scheduleSweep();
   }
 
@@ -1106,6 +1107,15 @@ public final class RunHost implements GuardedRun {
   public boolean hasEffectInFlight() {
     try (ShortLock _ = lock.hold()) {
       return current != null && current.hasEffectInFlight();
+    }
+  }
+
+  /** Like {@link #hasEffectInFlight}, except for tasks that may be repeated. */
+  public boolean hasLocalOrAtMostOnceInFlight() {
+    try (ShortLock _ = lock.hold()) {
+      return current != null
+          && current.branches().stream()
+              .anyMatch(branch -> branch.effects().isLocalOrAtMostOnceInFlight());
     }
   }
 

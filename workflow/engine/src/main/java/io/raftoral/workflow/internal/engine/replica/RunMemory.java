@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  *       waking runs whose timers are due.
  * </ol>
  *
+ * <p>An owned run also reserves {@link #GROWTH_BYTES} while it executes, because its step may fail
+ * before anything can be evicted.
+ *
  * <p>A workflow type may always load one run, so a run that is larger than the whole budget still
  * finishes.
  *
@@ -47,6 +50,12 @@ public final class RunMemory {
    * input.
    */
   static final long DESCRIPTOR_BYTES = 704;
+
+  /** What a run grows by if it calls a service and has to retry: see {@link Residency}. */
+  static final long GROWTH_BYTES = 44 << 10;
+
+  /** The size of a small run with that growth. */
+  private static final long CALLING_RUN_BYTES = GROWTH_BYTES + (4 << 10);
 
   /**
    * The maximum number of runs that one {@link #pass} examines or loads. A pass delays all other
@@ -199,10 +208,62 @@ public final class RunMemory {
     /** The value of {@link #bytes} when the run was loaded. */
     private long reservedBytes;
 
+    /** The size that the run may reach with its first failed step. */
+    private final long grownBytes;
+
+    /** Whether the run counts as at least that large. Written under the run's lock too. */
+    private boolean mayGrow;
+
     private Account(Resident resident, TypeUsage type, long bytes) {
       this.resident = resident;
       this.type = type;
       this.bytes = bytes;
+      grownBytes = bytes + GROWTH_BYTES;
+    }
+
+    private long chargedBytes() {
+      return mayGrow ? Math.max(bytes, grownBytes) : bytes;
+    }
+
+    private void setMayGrow(boolean grows) {
+      long before = chargedBytes();
+      mayGrow = grows;
+      charge(isLoaded() ? chargedBytes() - before : 0);
+    }
+
+    /** Reserves the growth of a loaded run that is about to execute a step, if memory allows. */
+    boolean tryReserveGrowth() {
+      if (mayGrow) {
+        return true;
+      }
+      try (ShortLock _ = lock.hold()) {
+        if (loadedBytes <= capacityBytes()
+            || bytes >= grownBytes
+            || type.loadedBytes == bytes
+            || fitsReserve(type, 0)) {
+          setMayGrow(true);
+        }
+        if (!isMemoryShort() && !mustReleaseIdle()) {
+          return mayGrow;
+        }
+      }
+      schedulePass();
+      return mayGrow;
+    }
+
+    boolean hasUnusedGrowth() {
+      return chargedBytes() > bytes;
+    }
+
+    /** Frees the reserved growth of a run that has started to wait. */
+    void releaseGrowth() {
+      try (ShortLock _ = lock.hold()) {
+        setMayGrow(false);
+        if (queuedRuns == 0 && !mayReloadShadows()) {
+          return;
+        }
+      }
+      schedulePass();
     }
 
     /**
@@ -215,6 +276,7 @@ public final class RunMemory {
     boolean reserve(boolean owned, boolean urgent) {
       boolean reserved;
       try (ShortLock _ = lock.hold()) {
+        setMayGrow(owned);
         reserved =
             isLoaded()
                 || (owned
@@ -241,6 +303,7 @@ public final class RunMemory {
     void setOwned(boolean owned) {
       try (ShortLock _ = lock.hold()) {
         if (isLoaded()) {
+          setMayGrow(mayGrow && owned);
           moveTo(owned ? Stage.LOADED_OWNED : Stage.LOADED_SHADOW);
         }
       }
@@ -259,9 +322,9 @@ public final class RunMemory {
         if (!isLoaded()) {
           return false;
         }
-        long growth = Math.max(Math.min(0, changeBytes), sizeBytes - bytes);
-        bytes += growth;
-        charge(growth);
+        long before = chargedBytes();
+        bytes += Math.max(Math.min(0, changeBytes), sizeBytes - bytes);
+        charge(chargedBytes() - before);
         boolean full = loadedBytes > capacityBytes();
         if (!full && !mustReleaseIdle()) {
           return false;
@@ -271,7 +334,7 @@ public final class RunMemory {
                 && keptIdle.isEmpty()
                 && (stage == Stage.LOADED_SHADOW
                     || bytes > 2 * reservedBytes
-                        && type.loadedBytes > bytes
+                        && type.loadedBytes > chargedBytes()
                         && !fitsReserve(type, 0));
       }
       schedulePass();
@@ -300,7 +363,7 @@ public final class RunMemory {
       try (ShortLock _ = lock.hold()) {
         return queuedRuns == 0
             && loadedBytes > capacityBytes()
-            && loadedBytes - bytes <= capacityBytes() / 2;
+            && loadedBytes - chargedBytes() <= capacityBytes() / 2;
       }
     }
 
@@ -421,7 +484,7 @@ public final class RunMemory {
       }
       queuedRuns += stage == Stage.QUEUED ? sign : 0;
       suspendedRuns += stage == Stage.SUSPENDED ? sign : 0;
-      charge(isLoaded() ? sign * bytes : 0);
+      charge(isLoaded() ? sign * chargedBytes() : 0);
     }
   }
 
@@ -512,6 +575,14 @@ public final class RunMemory {
     return Math.clamp(budgetBytes / 8 / DESCRIPTOR_BYTES, 1, requestedCount);
   }
 
+  /**
+   * Returns how many calls may be in flight. Their runs cannot be evicted, so they leave some of the
+   * memory that a type can use to its other steps. Takes no lock.
+   */
+  public int maxCalls() {
+    return Math.clamp(capacityBytes() / 5 * 4 / CALLING_RUN_BYTES, 0, Integer.MAX_VALUE);
+  }
+
   /** Returns the present use of the budget. */
   public Usage usage() {
     try (ShortLock _ = lock.hold()) {
@@ -548,9 +619,9 @@ public final class RunMemory {
   private boolean fits(Account account) {
     long typeBytes = account.type.loadedBytes;
     return typeBytes == 0
-        || loadedBytes + account.bytes
+        || loadedBytes + account.chargedBytes()
             <= capacityBytes() - (typeBytes < reserveBytes() ? 0 : reserveBytes())
-        || fitsReserve(account.type, account.bytes);
+        || fitsReserve(account.type, account.chargedBytes());
   }
 
   /** Whether the type uses little, and all such types would stay within the reserve. */
@@ -600,7 +671,9 @@ public final class RunMemory {
     for (TypeUsage type : types.values()) {
       if (!type.queue.isEmpty()) {
         targetBytes =
-            Math.min(targetBytes, capacityBytes() - reserveBytes() - type.queue.getFirst().bytes);
+            Math.min(
+                targetBytes,
+                capacityBytes() - reserveBytes() - type.queue.getFirst().chargedBytes());
       }
     }
     return loadedBytes - targetBytes;
@@ -693,7 +766,7 @@ public final class RunMemory {
           break;
         }
         candidate = candidates.getFirst();
-        bytes = candidate.bytes;
+        bytes = candidate.chargedBytes();
         candidates.addLast(candidate);
         if (isProtected(candidate)) {
           continue;

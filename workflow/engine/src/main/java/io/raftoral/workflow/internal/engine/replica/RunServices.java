@@ -11,9 +11,11 @@ import io.raftoral.workflow.internal.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.internal.engine.cluster.Proposer;
 import io.raftoral.workflow.internal.engine.limiter.EffectPermits;
 import io.raftoral.workflow.internal.engine.limiter.LingerBuffer;
+import io.raftoral.workflow.internal.engine.limiter.StepLimiter;
 import io.raftoral.workflow.internal.engine.owners.Ownership;
 import io.raftoral.workflow.internal.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.internal.engine.runtime.RepeatedLines;
 import io.raftoral.workflow.internal.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Command;
@@ -59,7 +61,9 @@ public record RunServices(
     ChangeListener changeListener,
     CrashGuard crashGuard,
     ResultOffers resultOffers,
-    RunMemory memory) {
+    RunMemory memory,
+    StepLimiter stepLimiter,
+    RepeatedLines repeatedLines) {
   private static final long FIRST_BACKOFF_MS = 10;
   private static final long MAX_BACKOFF_MS = 1_000;
   private static final int MAX_DOUBLINGS = 7;
@@ -91,7 +95,9 @@ public record RunServices(
         changeListener,
         crashGuard,
         resultOffers,
-        memory);
+        memory,
+        stepLimiter,
+        repeatedLines);
   }
 
   /** Returns the barrier that blocks effects in slots that are being handed off. */
@@ -134,9 +140,17 @@ public record RunServices(
     }
   }
 
-  /** Logs a failure that occurred on this node; see {@link WorkflowLog#logFailure}. */
-  public void logFailure(String what, Result.Failure failure) {
-    WorkflowLog.logFailure(what, redact(failure));
+  /** Logs the failure of a compensation; see {@link WorkflowLog#logFailure}. */
+  void logFailure(String what, Result.Failure failure) {
+    logFailure("compensations", what, failure);
+  }
+
+  /** Logs a failure, unless {@code source}, such as a step, has failed that way too often. */
+  public void logFailure(String source, String what, Result.Failure failure) {
+    Result.Failure redacted = redact(failure);
+    if (repeatedLines.admit(WorkflowLog.FAILURES, source + " failing with " + redacted.type())) {
+      WorkflowLog.logFailure(what, redacted);
+    }
   }
 
   /** Redacts a failure for logging if payloads are encrypted. */

@@ -22,7 +22,7 @@ import org.slf4j.helpers.NOPLogger;
  */
 public final class WorkflowLog {
   /** A separate logger, so that failures can be routed elsewhere or turned off. */
-  private static final Logger FAILURES = QueuedLog.of("io.raftoral.workflow.failures");
+  static final Logger FAILURES = QueuedLog.of("io.raftoral.workflow.failures");
 
   /**
    * Exceptions that wrap a failure that was already logged where it occurred: in an effect or a

@@ -43,6 +43,11 @@ public interface EngineRuntime {
     return spawn(name, body);
   }
 
+  /** Runs a short task once the threads that are ready to run have had the chance. */
+  default void runAfterReadyThreads(Runnable task) {
+    task.run();
+  }
+
   /**
    * Requests a permit to run a side effect on a platform thread, without blocking.
    *

@@ -88,6 +88,11 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   }
 
   @Override
+  public void runAfterReadyThreads(Runnable task) {
+    var _ = spawn("after-ready-threads", task);
+  }
+
+  @Override
   public PlatformPermit requestPlatformPermit(Runnable onGranted) {
     return platformPermits.request(onGranted);
   }

@@ -325,6 +325,11 @@ public final class TaskBoard {
     return done[0];
   }
 
+  /** Reserves tasks again after {@link #tryRecordAll}, because the node stays up. */
+  public void reopen() {
+    update(() -> closing = false);
+  }
+
   // The apply thread's side
 
   /** Handles a new or changed record. */

@@ -46,6 +46,8 @@ class BlockedReplicaMetricsTest {
         null,
         null,
         null,
+        null,
+        null,
         null);
   }
 

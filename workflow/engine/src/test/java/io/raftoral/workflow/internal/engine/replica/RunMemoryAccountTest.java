@@ -25,6 +25,8 @@ class RunMemoryAccountTest {
   void aReplayThatShrinksKeepsTheRestOfItsReservation() {
     RunMemory.Account account = memory.open(new IdleRun("w"), "type", 0, 1_000_000);
     assertThat(account.reserve(true, false)).isTrue();
+    assertThat(memory.usage().usedBytes()).isEqualTo(1_000_000 + RunMemory.GROWTH_BYTES);
+    account.releaseGrowth();
 
     // The replay passes a step that was retried, and later reaches its former size.
     var _ = account.resize(24_000, 20_000);
