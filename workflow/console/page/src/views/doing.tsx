@@ -20,6 +20,7 @@ const WORDS: Record<string, string> = {
   paused: 'paused before step',
   worker: 'waiting for a worker for task',
   unrecorded: 'may have begun side effect',
+  cancelling: 'the cancellation waits for step',
   compute: 'computing',
   code: 'executing workflow code',
   wait: 'waiting',

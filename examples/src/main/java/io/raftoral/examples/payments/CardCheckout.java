@@ -24,17 +24,17 @@ public class CardCheckout {
 
   public String run(Order order) {
     return Workflow.saga(saga -> {
-      saga.compensateWith(() -> {}); // an unconfirmed payment moves no money
-      String payment = create(order);
-      saga.compensateWith(() -> {
-        cancelOrRefund(payment);
-        status = "UNPAID";
-      });
-      confirm(payment);
+      String payment = saga.step(() -> create(order), this::undo);
+      saga.step(() -> confirm(payment));
       status = "PAID";
       Workflow.sleep(Duration.ofSeconds(2));
       return payment;
     });
+  }
+
+  private void undo(String payment) {
+    cancelOrRefund(payment);
+    status = "UNPAID";
   }
 
   @SideEffect(notOn = PaymentRejectedException.class)
@@ -42,7 +42,7 @@ public class CardCheckout {
     return payments.create(order, Workflow.idempotencyKey());
   }
 
-  @SideEffect(notOn = PaymentRejectedException.class, rejectsLateRequests = true)
+  @SideEffect(notOn = PaymentRejectedException.class)
   private void confirm(String payment) {
     payments.confirm(payment, Workflow.idempotencyKey());
   }

@@ -27,8 +27,8 @@ import tools.jackson.databind.json.JsonMapper;
  * methods that move money therefore read the payment before they change it.
  */
 public class Payments {
-  /** A bank debit can take days. The default retry policy's 30 attempts then cover five. */
-  private static final Duration POLL_INTERVAL = Duration.ofHours(4);
+  /** A bank debit can take four business days. The default policy's 30 attempts cover nine days. */
+  private static final Duration POLL_INTERVAL = Duration.ofHours(8);
 
   /** These errors mean that the payment has changed since it was read. A retry reads it again. */
   private static final Set<String> STALE_READS =

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     "worker" while a task waits for a worker; "throttled" while too many attempts of the step are
  *     running on its node; "unrecorded" in addition to such a wait, if the
  *     attempt may have begun before a failover; "memory" while waiting for the memory budget;
+ *     "cancelling" in a run's description, in addition to a step for which its cancellation waits;
  *     "cancelled" for a run that is still open an hour after its cancellation; "held" for a run
  *     that a {@linkplain ClusterRecovery restore} holds; or "blocked". Later releases may add kinds
  * @param name the name of the side effect, signal, child, queue or computation; empty for other
@@ -158,6 +159,7 @@ public record RunActivity(
           "waits for other calls of step " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "paused" -> "paused before step " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "unrecorded" -> "may have begun effect " + name + " before a failover";
+      case "cancelling" -> "its cancellation waits for step " + name;
       case "compute" -> "computes " + name;
       case "code" -> "runs its code";
       case "memory" -> "waits for memory";

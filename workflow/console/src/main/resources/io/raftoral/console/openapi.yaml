@@ -1902,7 +1902,8 @@ components:
           type: string
           description: |
             `effect`; `retry`, a failed side effect that will be retried; `timer`, `signal`, `child`, `condition`, `branches`, `queue`, `worker` and `memory`,
-            which the run waits for; `compute` and `code`, which it executes; `unrecorded`, a waiting step that may have begun before a failover; or `blocked`
+            which the run waits for; `compute` and `code`, which it executes; `unrecorded`, a waiting step that may have begun before a failover;
+            `cancelling`, a step for which the cancellation waits; or `blocked`
         name: {type: string}
         since: {type: [string, "null"], format: date-time}
         until: {type: [string, "null"], format: date-time, description: "When a timer or timeout ends the activity"}

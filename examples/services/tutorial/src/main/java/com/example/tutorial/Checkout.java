@@ -1,6 +1,5 @@
 package com.example.tutorial;
 
-import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -22,18 +21,13 @@ public class Checkout {
   }
 
   public String run(String order) {
-    String payment = Workflow.saga(saga -> pay(order, saga));
-    Workflow.shielded(() -> ship(order)); // too late to cancel
-    return "shipped with " + payment;
-  }
-
-  private String pay(String order, Saga saga) {
-    saga.compensateWith(() -> {}); // creating moves no money
-    String payment = create(order);
-    saga.compensateWith(() -> cancelOrRefund(payment)); // on cancellation or failure
-    confirm(payment);
-    Workflow.sleep(Duration.ofSeconds(20)); // the customer may still cancel
-    return payment;
+    return Workflow.saga(saga -> {
+      String payment = saga.step(() -> create(order), this::cancelOrRefund);
+      saga.step(() -> confirm(payment));
+      Workflow.sleep(Duration.ofSeconds(20)); // the customer may still cancel
+      ship(order);
+      return "shipped with " + payment;
+    });
   }
 
   @SideEffect
@@ -42,7 +36,7 @@ public class Checkout {
     return "payment-" + order;
   }
 
-  @SideEffect(rejectsLateRequests = true)
+  @SideEffect
   private void confirm(String payment) {
     shop.send("confirming " + payment, Workflow.idempotencyKey());
   }

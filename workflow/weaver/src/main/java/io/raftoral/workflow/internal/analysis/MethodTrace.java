@@ -376,6 +376,9 @@ final class MethodTrace {
             // A flag is usually a condition, such as a request to stop.
             if (TypeKind.from(field.typeSymbol()) != TypeKind.BOOLEAN) {
               trace.firstStep.onReadInBody(trace.events.getLast());
+              if (trace.isExact && trace.currentEffect != null) {
+                emit(Kind.READ_IN_ATTEMPT, target, "");
+              }
             }
             shareIfCollection(field.typeSymbol(), value);
           }

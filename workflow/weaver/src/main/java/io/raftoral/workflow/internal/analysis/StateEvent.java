@@ -27,6 +27,8 @@ public record StateEvent(
     MUTATE,
     /** Lets the body of a side effect use a collection without copying it. */
     SHARE_COLLECTION,
+    /** The body of an annotated side effect reads a field that is not a flag. */
+    READ_IN_ATTEMPT,
     /** Calls a side effect. */
     EFFECT,
     /** Waits for a timer, a condition, a message or a child. */

@@ -273,9 +273,10 @@ public final class EngineViews {
     values.forEach((name, json) -> variables.put(name, truncateForDisplay(maxBytes, json)));
     Runs localRuns = runs.get();
     RunProblem problem = localRuns == null ? null : localRuns.problem(info.run());
-    List<RunActivity> activities = finder.activities(info, head);
+    List<RunActivity> ofBranches = finder.activities(info, head);
+    List<RunActivity> activities = RunFinder.withWaitingCancel(ofBranches, head);
     return new RunDescription(
-        finder.summary(info, head, activities),
+        finder.summary(info, head, ofBranches),
         truncateForDisplay(maxBytes, info.input()),
         result instanceof Result.Value value ? truncateForDisplay(maxBytes, value.json()) : null,
         result instanceof Result.Failure failure ? failure.type() : null,

@@ -56,6 +56,8 @@ public final class RunFinder {
   /** How long a cancelled run may clean up before it counts as stuck. */
   private static final long CLEANUP_MS = 3_600_000;
 
+  private static final List<String> STEP_KINDS = List.of("effect", "retry", "worker", "paused");
+
   private final StateReader reader;
   private final RunIndex index;
   private final SearchableFields searchable;
@@ -398,13 +400,29 @@ public final class RunFinder {
     return head.status().ended() ? 0 : head.requests().cancelledMs();
   }
 
+  /** Adds an activity that names the step for which a run's cancellation waits, if there is one. */
+  static List<RunActivity> withWaitingCancel(List<RunActivity> activities, RunHead head) {
+    long cancelledMs = cancelledMs(head);
+    Instant since = Instant.ofEpochMilli(cancelledMs);
+    Stream<RunActivity> waiting =
+        activities.stream()
+            .filter(each -> cancelledMs != 0 && STEP_KINDS.contains(each.kind()))
+            .limit(1)
+            .map(step ->
+                new RunActivity(
+                    "", "cancelling", step.name(), 0, since, null, "", null, "", null, null));
+    return Stream.concat(activities.stream(), waiting)
+        .limit(RunDescription.MAX_ACTIVITIES)
+        .toList();
+  }
+
   /** Marks a run as stuck if it ignores its cancellation. Terminating it could lose a refund. */
   private List<RunActivity> withOverdueCancel(List<RunActivity> activities, long cancelledMs) {
     if (cancelledMs == 0 || clock.nowMs() - cancelledMs < CLEANUP_MS) {
       return activities;
     }
-    if (activities.stream().anyMatch(each -> each.kind().equals("retry") && each.until() == null)) {
-      // Its compensation waits for an operator, who must not be advised to terminate it.
+    if (activities.stream().anyMatch(each -> each.kind().equals("retry"))) {
+      // A step in doubt or a compensation is failing, which termination would leave undone.
       return activities;
     }
     String advice =

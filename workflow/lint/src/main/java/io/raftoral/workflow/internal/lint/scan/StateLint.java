@@ -93,7 +93,7 @@ public final class StateLint {
     checkState();
     checkFirstStep();
     checkLostUpdates();
-    checkCollectionsOfSideEffects();
+    checkStateOfSideEffects();
     checkEffectWrites();
     checkSteps();
     checkConditions();
@@ -385,7 +385,7 @@ public final class StateLint {
             .allMatch(each -> each.context().role() == Role.MAIN || each.in().key().equals(method));
   }
 
-  private void checkCollectionsOfSideEffects() {
+  private void checkStateOfSideEffects() {
     Set<Target> mutated =
         rules.targets(each ->
             each.kind() == Kind.MUTATE
@@ -408,6 +408,22 @@ public final class StateLint {
             "a side effect uses collection " + each.target().name() + ", which a handler changes,",
         "handlers run during the side effect and between its attempts, so a retry can send different contents"
             + " with the same operation key; pass it a copy");
+    Set<Target> assigned =
+        new StateRules(exactTrace)
+            .targets(each ->
+                each.assigns()
+                    && each.context().isHandler()
+                    && each.target().storage() == Storage.PLAIN_FIELD);
+    report(
+        Rule.SHARED_STATE,
+        exactTrace.events.stream()
+            .filter(each ->
+                each.kind() == Kind.READ_IN_ATTEMPT
+                    && assigned.contains(each.target())
+                    && !handlers.contains(each.context().entry())),
+        each -> "a side effect reads field " + each.target().name() + ", which a handler assigns,",
+        "handlers run during the side effect and between its attempts, so a retry can send another value"
+            + " with the same key; pass the value as an argument");
   }
 
   private void checkContinueAsNew() {
