@@ -216,14 +216,19 @@ groups:
           action: "raftoral task list shows the connected workers and their tasks. Start a worker that handles {{ $labels.task }}."
 
       - alert: RaftoralEffectsFail
+        # The one-hour window covers rare steps. The last ten minutes that had attempts decide whether the step has recovered.
         expr: >-
           sum by (cluster, type, effect) (increase(raftoral_engine_effect_seconds_count{outcome=~"failed|timed_out|unknown"}[1h]))
           > 1.5 + 0.1 * sum by (cluster, type, effect) (increase(raftoral_engine_effect_seconds_count[1h]))
+          and last_over_time((
+            (sum by (cluster, type, effect) (increase(raftoral_engine_effect_seconds_count{outcome=~"failed|timed_out|unknown"}[10m]))
+              or 0 * sum by (cluster, type, effect) (increase(raftoral_engine_effect_seconds_count[10m])))
+            / (sum by (cluster, type, effect) (increase(raftoral_engine_effect_seconds_count[10m])) > 0))[1h:1m]) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "More than 10% of the attempts of {{ $labels.effect }} in {{ $labels.type }} fail"
-          action: "raftoral workflow failing shows the exceptions; see Failing steps in the runbook. This alert covers the last hour, so it can keep firing after a repair."
+          action: "raftoral workflow failing shows the exceptions; see Failing steps in the runbook."
 
       - alert: RaftoralStepKeepsFailing
         # One step is enough. Uses the median of the nodes, because a node that is cut off misses a failure or a recovery.
@@ -242,12 +247,15 @@ groups:
           action: "The console's overview and raftoral workflow failing show the exception. Repair its cause, then retry the group at a rate. See Failing steps in the runbook."
 
       - alert: RaftoralRunsNeedAttention
-        # A counter appears with its first warning, which increase() would miss, and disappears when its node restarts.
+        # The time of the last warning is unaffected by failed scrapes and restarts. Nodes of 0.10.0 have only the counter, which
+        # appears with its first warning.
         expr: >-
-          sum by (cluster, type, kind) (
-            increase(raftoral_engine_run_warnings_total{kind=~"outcome-unknown|compensation-incomplete|cleanup-overdue"}[1h]) > 0
-            or (max_over_time(raftoral_engine_run_warnings_total{kind=~"outcome-unknown|compensation-incomplete|cleanup-overdue"}[1h])
-              unless raftoral_engine_run_warnings_total offset 1h)) > 0
+          group by (cluster, type, kind) (
+            max_over_time(raftoral_engine_run_warnings_last_timestamp_seconds{kind=~"outcome-unknown|compensation-incomplete|cleanup-overdue"}[1h]) > time() - 3600
+            or ((increase(raftoral_engine_run_warnings_total{kind=~"outcome-unknown|compensation-incomplete|cleanup-overdue"}[1h]) > 0
+              or (max_over_time(raftoral_engine_run_warnings_total{kind=~"outcome-unknown|compensation-incomplete|cleanup-overdue"}[1h])
+                unless max_over_time(raftoral_engine_run_warnings_total[1h] offset 1h)))
+              unless max_over_time(raftoral_engine_run_warnings_last_timestamp_seconds[1h])))
         labels: {severity: warning}
         annotations:
           summary: "Runs of {{ $labels.type }} in {{ $labels.cluster }} need attention: {{ $labels.kind }}"
@@ -279,7 +287,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.node }} of {{ $labels.cluster }} is full, or will be within a day"
-          action: "Free up disk space: a node stops when its disk is full."
+          action: "Enlarge the disk, or set a retention period: finished runs are kept forever by default. A node stops when its disk is full."
 
       - alert: RaftoralCertificateEnds
         expr: raftoral_certificate_left_seconds < 14 * 86400

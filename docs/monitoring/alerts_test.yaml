@@ -455,3 +455,93 @@ tests:
       - {eval_time: 65m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
       - {eval_time: 145m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
       - {eval_time: 200m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+
+  - name: a failed scrape does not repeat an old warning
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_run_warnings_total{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "1x100 stale 1x100"}
+      - {series: 'raftoral_engine_run_warnings_last_timestamp_seconds{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "0x100 stale 0x100"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: RaftoralRunsNeedAttention, exp_alerts: *attention}
+      - {eval_time: 62m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 102m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 161m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 162m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+
+  - name: nor does it on a node of 0.10.0
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_run_warnings_total{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "1x100 stale 1x100"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: RaftoralRunsNeedAttention, exp_alerts: *attention}
+      - {eval_time: 62m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 102m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 161m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 162m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+
+  - name: a scrape outage of hours does not repeat an old warning
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_run_warnings_total{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "1x70 stale _x150 1x30"}
+      - {series: 'raftoral_engine_run_warnings_last_timestamp_seconds{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "0x70 stale _x150 0x30"}
+    alert_rule_test:
+      - {eval_time: 225m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+
+  - name: a restart between two scrapes does not hide a warning that brings the counter to its old value
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_run_warnings_total{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "1x200"}
+      - {series: 'raftoral_engine_run_warnings_last_timestamp_seconds{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "0x99 6000x100"}
+    alert_rule_test:
+      - {eval_time: 99m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 101m, alertname: RaftoralRunsNeedAttention, exp_alerts: *attention}
+      - {eval_time: 159m, alertname: RaftoralRunsNeedAttention, exp_alerts: *attention}
+      - {eval_time: 161m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+
+  - name: a counter that is reset, and a node that stops, keep the alert for an hour after the warning
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_run_warnings_total{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "5x90 stale _x8 1x10 stale"}
+      - {series: 'raftoral_engine_run_warnings_last_timestamp_seconds{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "0x90 stale _x8 6000x10 stale"}
+    alert_rule_test:
+      - {eval_time: 95m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 101m, alertname: RaftoralRunsNeedAttention, exp_alerts: *attention}
+      - {eval_time: 159m, alertname: RaftoralRunsNeedAttention, exp_alerts: *attention}
+      - {eval_time: 161m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+
+  - name: an outage from minute 60 to 90 ends its alert within 15 minutes
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="busy", outcome="completed"}', values: "0+10x60 600x29 610+10x90"}
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="busy", outcome="failed"}', values: "_x60 0+30x30 900x90"}
+      # The retries succeed, and nothing is called afterwards.
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="idle", outcome="completed"}', values: "0x91 5x90"}
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="idle", outcome="failed"}', values: "_x60 0+5x30 150x90"}
+      # The repair restarts the process, with the same labels or with others.
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="reset", outcome="completed"}', values: "0+10x60 600x29 stale 0+10x90"}
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="reset", outcome="failed"}', values: "_x60 0+30x30 stale"}
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="moved", outcome="failed"}', values: "_x60 0+30x30 stale"}
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="b", type="Order", effect="moved", outcome="completed"}', values: "_x92 0+10x90"}
+      # This one does not recover, and a scrape fails.
+      - {series: 'raftoral_engine_effect_seconds_count{cluster="c", node="n1", instance="a", type="Order", effect="broken", outcome="failed"}', values: "_x60 0+30x43 stale 1350+30x80"}
+    promql_expr_test:
+      - expr: count by (effect) (ALERTS{alertname="RaftoralEffectsFail", alertstate="firing"})
+        eval_time: 85m
+        exp_samples:
+          - {labels: '{effect="busy"}', value: 1}
+          - {labels: '{effect="idle"}', value: 1}
+          - {labels: '{effect="reset"}', value: 1}
+          - {labels: '{effect="moved"}', value: 1}
+          - {labels: '{effect="broken"}', value: 1}
+      - expr: count by (effect) (ALERTS{alertname="RaftoralEffectsFail", alertstate="firing"})
+        eval_time: 105m
+        exp_samples:
+          - {labels: '{effect="broken"}', value: 1}
+      - expr: count by (effect) (ALERTS{alertname="RaftoralEffectsFail", alertstate="firing"})
+        eval_time: 115m
+        exp_samples:
+          - {labels: '{effect="broken"}', value: 1}
+      - expr: count by (effect) (ALERTS{alertname="RaftoralEffectsFail", alertstate="firing"})
+        eval_time: 170m
+        exp_samples:
+          - {labels: '{effect="broken"}', value: 1}

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * try (RaftServer server = RaftServer.builder("n1")
  *     .peers("n1=127.0.0.1:7101,n2=127.0.0.1:7102,n3=127.0.0.1:7103")
- *     .bootstrap(BootstrapPolicy.ALL)
  *     .dataDir(Path.of("data/n1"))
  *     .stateMachine(new KeyValueStore())
  *     .start()) {

@@ -36,7 +36,7 @@ public final class RaftServerBuilder {
   private Map<String, NetworkAddress> peers = Map.of();
   private List<NetworkAddress> join = List.of();
   private Map<String, NetworkAddress> addressOverrides = Map.of();
-  private BootstrapPolicy bootstrap = BootstrapPolicy.MAJORITY;
+  private BootstrapPolicy bootstrap = BootstrapPolicy.ALL;
   private @Nullable Duration bootstrapWait;
   private @Nullable Path dataDir;
   private @Nullable RaftStateMachine stateMachine;
@@ -141,7 +141,7 @@ public final class RaftServerBuilder {
 
   /**
    * Sets when this server may help to create a new cluster if its directory is empty. The default
-   * is {@link BootstrapPolicy#MAJORITY}. A server that uses {@link #join} never does.
+   * is {@link BootstrapPolicy#ALL}. A server that uses {@link #join} never does.
    */
   public RaftServerBuilder bootstrap(BootstrapPolicy policy) {
     bootstrap = Objects.requireNonNull(policy);

@@ -1,6 +1,7 @@
 package io.raftoral.server;
 
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.WorkflowProto;
@@ -47,7 +48,7 @@ final class ServerFiles implements SnapshotStore {
           data.path() + " is the data directory of a workflow node; choose another directory",
           null);
     }
-    directory = Files.createDirectories(DataDirectory.serverPath(data.path()));
+    directory = OwnerOnly.directory(DataDirectory.serverPath(data.path()));
     Directories.sync(data.path());
     // The log may be reset to a snapshot that a killed process has renamed but not made durable.
     Directories.sync(directory);

@@ -48,7 +48,7 @@ class ServerBootstrapTest {
 
   /** Starts the initial members, commits the command "a", and adds voters. */
   private static void grow(TestServers servers, String... names) {
-    servers.startAll(builder -> builder.bootstrap(BootstrapPolicy.ALL));
+    servers.startAll(builder -> builder);
     servers.get("n1").submit(bytes("a")).join();
     for (String name : names) {
       servers.get("n1").addVoter(name, servers.address(name)).join();

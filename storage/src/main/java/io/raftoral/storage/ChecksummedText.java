@@ -1,6 +1,7 @@
 package io.raftoral.storage;
 
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -35,7 +36,7 @@ public final class ChecksummedText {
     Path temporary = target.resolveSibling(target.getFileName() + ".new");
     try (FileChannel out =
         FileChannel.open(
-            temporary,
+            OwnerOnly.file(temporary),
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {

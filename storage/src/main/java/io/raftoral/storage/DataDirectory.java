@@ -1,6 +1,7 @@
 package io.raftoral.storage;
 
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -120,7 +121,7 @@ public final class DataDirectory implements AutoCloseable {
                   + contentFileNames(directory).getFirst()
                   + "'), and will not be overwritten; choose an empty or new directory, or move this one aside first");
         }
-        Files.write(marker, new byte[0]);
+        OwnerOnly.file(marker);
         Directories.sync(directory);
         identity.write(directory.resolve(IDENTITY));
         filler.accept(new DataDirectory(directory, identity, lock));
@@ -205,7 +206,7 @@ public final class DataDirectory implements AutoCloseable {
   public void markSuperseded(String reason) {
     try {
       Files.writeString(
-          directory.resolve(SUPERSEDED),
+          OwnerOnly.file(directory.resolve(SUPERSEDED)),
           reason + "\n",
           StandardOpenOption.CREATE,
           StandardOpenOption.TRUNCATE_EXISTING,
@@ -235,7 +236,7 @@ public final class DataDirectory implements AutoCloseable {
       long last = Files.exists(file) ? Long.parseLong(Files.readString(file).strip()) : 0;
       long next = Math.max(nowMs, last + 1);
       Files.writeString(
-          temporary,
+          OwnerOnly.file(temporary),
           next + "\n",
           StandardOpenOption.CREATE,
           StandardOpenOption.TRUNCATE_EXISTING,
@@ -300,7 +301,7 @@ public final class DataDirectory implements AutoCloseable {
           "data directory " + directory + " is a file; choose another path");
     }
     boolean fresh = !Files.exists(directory);
-    Files.createDirectories(directory);
+    OwnerOnly.directory(directory);
     Path parent = directory.toAbsolutePath().getParent();
     if (fresh && parent != null) {
       Directories.sync(parent);

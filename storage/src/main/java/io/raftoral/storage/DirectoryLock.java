@@ -1,5 +1,6 @@
 package io.raftoral.storage;
 
+import io.raftoral.proto.OwnerOnly;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -47,7 +48,7 @@ final class DirectoryLock implements AutoCloseable {
     FileChannel channel = null;
     boolean locked = false;
     try {
-      channel = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      channel = FileChannel.open(OwnerOnly.file(lockFile), StandardOpenOption.WRITE);
       locked = tryLock(channel) != null;
       if (!locked) {
         throw new StorageException(

@@ -1,6 +1,7 @@
 package io.raftoral.storage;
 
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +27,8 @@ public final class RetiredData {
   public static Path retire(Path directory) throws IOException {
     DirectoryLock lock = DirectoryLock.acquire(directory, directory.resolve(DataDirectory.LOCK));
     try {
-      Path retired = directory.resolve(DIRECTORY);
-      Path incomplete = Files.createDirectories(incomplete(directory));
+      Path retired = OwnerOnly.directory(directory.resolve(DIRECTORY));
+      Path incomplete = OwnerOnly.directory(incomplete(directory));
       Directories.sync(retired);
       Directories.sync(directory);
       for (String name : DataDirectory.contentFileNames(directory)) {

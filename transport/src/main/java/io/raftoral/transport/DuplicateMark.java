@@ -1,5 +1,6 @@
 package io.raftoral.transport;
 
+import io.raftoral.proto.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +54,7 @@ final class DuplicateMark {
       if (file != null && newWitness == NONE) {
         Files.deleteIfExists(file);
       } else if (file != null) {
-        Files.writeString(file, newWitness + "\n");
+        Files.writeString(OwnerOnly.file(file), newWitness + "\n");
       }
     } catch (IOException e) {
       Connection.LOG.warn("{} cannot be updated", file, e);

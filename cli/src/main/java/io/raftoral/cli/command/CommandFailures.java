@@ -15,6 +15,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.internal.wire.Answer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -151,6 +152,6 @@ public final class CommandFailures {
   }
 
   static String oneLine(@Nullable String message) {
-    return String.valueOf(message).strip().replaceAll("\\s*[\\r\\n]+\\s*", "; ");
+    return Answer.Refused.elide(String.valueOf(message)).strip().replaceAll("\\s*[\\r\\n]+\\s*", "; ");
   }
 }

@@ -4,6 +4,7 @@ import io.raftoral.cli.text.JsonProblem;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -21,6 +22,8 @@ import tools.jackson.databind.node.ObjectNode;
 final class Json {
   /** The help text for options that {@link #argument} parses. */
   static final String SOURCES = "@FILE reads a file, and - reads standard input.";
+
+  private static final int MAX_CHARS = 4 << 20;
 
   private Json() {}
 
@@ -83,8 +86,8 @@ final class Json {
     try {
       json =
           text.equals("-")
-              ? read(System.in.readAllBytes())
-              : text.startsWith("@") ? read(Files.readAllBytes(Path.of(text.substring(1)))) : text;
+              ? read(option, System.in)
+              : text.startsWith("@") ? read(option, Path.of(text.substring(1))) : text;
     } catch (JacksonException e) {
       throw new UsageException(
           option
@@ -100,8 +103,18 @@ final class Json {
     return json;
   }
 
-  /** Returns the JSON in these bytes, with its numbers as they are spelled. */
-  private static String read(byte[] bytes) {
+  private static String read(String option, Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return read(option, in);
+    }
+  }
+
+  /** Returns the JSON in a stream without its whitespace, with its numbers as they are spelled. */
+  private static String read(String option, InputStream source) throws IOException {
+    byte[] bytes = source.readNBytes(JsonLines.MAX_BYTES + 1);
+    if (bytes.length > JsonLines.MAX_BYTES) {
+      throw tooLarge(option);
+    }
     ByteArrayOutputStream json = new ByteArrayOutputStream();
     try (JsonParser in = JsonMapper.shared().createParser(bytes);
         JsonGenerator out = JsonMapper.shared().createGenerator(json)) {
@@ -116,12 +129,21 @@ final class Json {
     return json.toString(StandardCharsets.UTF_8);
   }
 
+  private static UsageException tooLarge(String what) {
+    return new UsageException(
+        what
+            + " exceeds the request limit of 4 MiB. Pass a reference to the data, or send it from a client with a payload store");
+  }
+
   /**
-   * Checks that {@code json} is one JSON value.
+   * Checks that {@code json} is one JSON value that fits into a request.
    *
    * @throws UsageException if it is not
    */
   static void check(String what, String json) {
+    if (json.length() > MAX_CHARS) {
+      throw tooLarge(what);
+    }
     try {
       if (JsonMapper.shared().readTree(json).isMissingNode()) {
         throw new UsageException(what + " is empty; expected JSON");

@@ -1,6 +1,7 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.transactions.RecoveryReport;
 import io.raftoral.transactions.RestoreReconciler;
 import io.raftoral.transactions.jdbc.ConnectionSource;
@@ -11,7 +12,6 @@ import io.raftoral.workflow.internal.payload.Envelopes;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Driver;
 import java.sql.SQLException;
@@ -90,7 +90,7 @@ final class ReconcileCommand implements Callable<Integer> {
         throw new UsageException(
             "the cluster is executing workflows: reconcile after restore --hold, and before recovery resume");
       }
-      Files.createDirectories(out.toAbsolutePath());
+      OwnerOnly.directory(out.toAbsolutePath());
       ClusterStatus cluster = client.clusterStatus(false);
       RestoreReconciler reconciler = new RestoreReconciler(client);
       ReviewReport review = new ReviewReport(client, Envelopes.of(options.codec()));

@@ -1,5 +1,6 @@
 package io.raftoral.cli.command;
 
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.transactions.RecoveryReport;
 import io.raftoral.transactions.RestoreReconciler.LostStep;
@@ -54,8 +55,8 @@ final class ReviewReport {
 
   void write(RecoveryReport report, Path directory) throws IOException {
     long firstLostRun = client.recovery().status().firstLostRun();
-    try (Writer text = Files.newBufferedWriter(directory.resolve("report.txt"));
-        Writer json = Files.newBufferedWriter(directory.resolve("steps.jsonl"))) {
+    try (Writer text = Files.newBufferedWriter(OwnerOnly.file(directory.resolve("report.txt")));
+        Writer json = Files.newBufferedWriter(OwnerOnly.file(directory.resolve("steps.jsonl")))) {
       text.write(
           "Changes after "
               + report.stateTime()
@@ -88,7 +89,7 @@ final class ReviewReport {
     Set<String> ids =
         new LinkedHashSet<>(Files.exists(held) ? WorkflowIdFile.lines(held) : List.of());
     report.workflowIds().stream().filter(id -> id.matches("[^\r\n]*")).forEach(ids::add);
-    Files.write(held, ids);
+    Files.write(OwnerOnly.file(held), ids);
   }
 
   private List<String> section(

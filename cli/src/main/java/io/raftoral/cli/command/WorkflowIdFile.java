@@ -3,6 +3,7 @@ package io.raftoral.cli.command;
 import io.raftoral.workflow.internal.base.Texts;
 import java.io.CharConversionException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WorkflowIdFile {
   private static final int MAX_ID_BYTES = 256;
+
+  /** Each short ID is a string in a list and two sets. */
+  private static final int HEAP_BYTES_PER_BYTE = 32;
 
   /** Unicode's default-ignorable letters and marks, and the blank Braille pattern. */
   private static final String BLANK_GLYPHS =
@@ -93,8 +97,15 @@ final class WorkflowIdFile {
   }
 
   static List<String> lines(Path file) {
-    try {
-      return Texts.fromUtf8(Files.readAllBytes(file)).lines().toList();
+    int maxBytes = Math.clamp(Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_BYTE, 0, 1 << 30);
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(maxBytes + 1);
+      if (bytes.length > maxBytes) {
+        throw new UsageException(
+            "nothing was resumed or resolved: %s has more than %d bytes. Check the path, or raise the heap with RAFTORAL_JAVA_OPTS"
+                .formatted(file, maxBytes));
+      }
+      return Texts.fromUtf8(bytes).lines().toList();
     } catch (IOException e) {
       throw new UsageException(
           "nothing was resumed or resolved: cannot read "

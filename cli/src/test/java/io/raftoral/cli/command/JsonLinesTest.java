@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.cli.command.JsonLines.Line;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,5 +108,23 @@ class JsonLinesTest {
       assertThatThrownBy(() -> Json.argument("--input", file(invalid, ISO_8859_1)))
           .isInstanceOf(UsageException.class);
     }
+  }
+
+  @Test
+  void anArgumentIsReadOnlyUpToTheRequestLimit() throws IOException {
+    Path huge = directory.resolve("huge.json");
+    try (RandomAccessFile sparse = new RandomAccessFile(huge.toFile(), "rw")) {
+      sparse.setLength(3L << 30);
+    }
+    Path dense = Files.writeString(directory.resolve("dense"), "[" + "{},".repeat(2 << 20) + "1]");
+    for (Path file : List.of(huge, dense)) {
+      assertThatThrownBy(() -> Json.argument("--input", "@" + file))
+          .isInstanceOf(UsageException.class)
+          .hasMessageContaining("--input exceeds the request limit");
+    }
+    assertThatThrownBy(() -> WorkflowIdFile.lines(huge)).isInstanceOf(UsageException.class);
+
+    Path padded = Files.writeString(directory.resolve("padded"), " ".repeat(5 << 20) + "[1]");
+    assertThat(Json.argument("--input", "@" + padded)).isEqualTo("[1]");
   }
 }

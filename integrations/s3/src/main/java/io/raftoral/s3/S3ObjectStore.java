@@ -9,11 +9,15 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,10 +27,12 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
-import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.ObjectVersion;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.paginators.ListObjectVersionsIterable;
 
 /**
  * Keeps objects in a bucket of Amazon S3 or a compatible server. It needs the permissions {@code
@@ -49,6 +55,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
   /** The HTTP statuses of a request that is forbidden or not implemented. */
   private static final Set<Integer> NOT_ALLOWED = Set.of(400, 403, 405, 501);
+
+  /** The name of an object that never exists. */
+  private static final String PROBE = "versioning-probe";
 
   private final AtomicBoolean warned = new AtomicBoolean();
   private final S3Client client;
@@ -141,75 +150,109 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             .maxKeys(Math.clamp(limit + LOOKAHEAD + 1, 1, 1_000))
             .overrideConfiguration(timeout(0))
             .build();
-    // A page may be empty although more follow, and SeaweedFS repeats the start key of a versioned
-    // bucket.
     return call(() ->
-        client.listObjectsV2Paginator(request).contents().stream()
-            .map(object -> object.key().substring(root.length()))
-            .filter(name -> name.compareTo(after) > 0 && !name.endsWith("/"))
-            .distinct()
-            .limit(limit + LOOKAHEAD)
-            .sorted()
-            .limit(limit)
-            .toList());
+        page(client.listObjectsV2Paginator(request).contents().stream().map(S3Object::key), after, limit));
+  }
+
+  /**
+   * A response may be empty although more follow, and SeaweedFS repeats the start key of a
+   * versioned bucket.
+   */
+  private List<String> page(Stream<String> keys, String after, int limit) {
+    return keys.map(key -> key.substring(root.length()))
+        .filter(name -> name.compareTo(after) > 0 && !name.endsWith("/"))
+        .distinct()
+        .limit(limit + LOOKAHEAD)
+        .sorted()
+        .limit(limit)
+        .toList();
+  }
+
+  @Override
+  public List<String> listWithDeleted(String prefix, String after, int limit) throws IOException {
+    // Some servers list no versions in a bucket without versioning.
+    SortedSet<String> names = new TreeSet<>(list(prefix, after, limit));
+    try {
+      names.addAll(
+          call(() ->
+              page(versions(prefix, after).versions().stream().map(ObjectVersion::key), after, limit)));
+    } catch (IOException failed) {
+      // Only a bucket that has had versioning responds to a deletion with a delete marker.
+      if (!isNotAllowed(failed)) {
+        throw failed;
+      } else if (deleteVersion(prefix + PROBE, null)) {
+        throw mayKeepVersions(failed);
+      }
+    }
+    return names.stream().limit(limit).toList();
+  }
+
+  private ListObjectVersionsIterable versions(String prefix, String after) {
+    return client.listObjectVersionsPaginator(list ->
+        list.bucket(bucket)
+            .prefix(root + prefix)
+            .keyMarker(after.isEmpty() ? null : root + after)
+            .overrideConfiguration(timeout(0)));
   }
 
   @Override
   public void delete(String name) throws IOException {
-    try {
-      erase(name);
-    } catch (IOException failed) {
-      if (!(failed.getCause() instanceof S3Exception refused
-          && NOT_ALLOWED.contains(refused.statusCode()))) {
-        throw failed;
-      }
-      if (deleteVersion(name, null) && !warned.getAndSet(true)) {
-        LOG.warn(
-            "{} is versioned and keeps deleted values: allow s3:ListBucketVersions and s3:DeleteObjectVersion, or expire noncurrent versions ({})",
-            this,
-            failed.getMessage());
-      }
+    IOException hidden = deleteOrHide(name);
+    if (hidden != null && !warned.getAndSet(true)) {
+      LOG.warn("{}, or expire noncurrent versions", hidden.getMessage());
     }
   }
 
   @Override
   public void erase(String name) throws IOException {
-    String key = root + name;
-    Optional<String> current =
-        call(() -> {
-          try {
-            return Optional.ofNullable(
-                client
-                    .headObject(
-                        head -> head.bucket(bucket).key(key).overrideConfiguration(timeout(0)))
-                    .versionId());
-          } catch (NoSuchKeyException missing) {
-            return Optional.empty();
-          }
-        });
-    if (current.isPresent()) {
-      // A retried upload may have left several versions. The current one goes last, so that the
-      // object stays listed until all are gone.
-      ListObjectVersionsResponse listed =
-          call(() ->
-              client.listObjectVersions(
-                  list -> list.bucket(bucket).prefix(key).overrideConfiguration(timeout(0))));
-      for (var version : listed.versions()) {
-        if (version.key().equals(key) && !version.versionId().equals(current.get())) {
-          deleteVersion(name, version.versionId());
-        }
-      }
+    IOException hidden = deleteOrHide(name);
+    if (hidden != null) {
+      throw hidden;
     }
-    if (deleteVersion(name, current.orElse(null))) {
-      // The object may be older than the bucket's versioning.
-      try {
-        deleteVersion(name, "null");
-      } catch (IOException hidden) {
-        // Keep the name listed, so that a repeated erasure finds the hidden version.
-        put(name, new byte[0]);
-        throw hidden;
+  }
+
+  /** Returns why versions remain behind a delete marker; null if none does. */
+  private @Nullable IOException deleteOrHide(String name) throws IOException {
+    try {
+      String key = root + name;
+      List<String> versions = new ArrayList<>();
+      List<String> markers = new ArrayList<>();
+      for (var page : call(() -> versions(name, "").stream().toList())) {
+        page.versions().stream()
+            .filter(version -> version.key().equals(key))
+            .forEach(version -> versions.add(version.versionId()));
+        page.deleteMarkers().stream()
+            .filter(marker -> marker.key().equals(key))
+            .forEach(marker -> markers.add(marker.versionId()));
       }
+      if (versions.isEmpty() && markers.isEmpty()) {
+        deleteVersion(name, null);
+      }
+      // Oldest first and markers last, so that an interrupted deletion uncovers no old content.
+      for (String version : Stream.concat(versions.reversed().stream(), markers.stream()).toList()) {
+        deleteVersion(name, version);
+      }
+      return null;
+    } catch (IOException failed) {
+      if (!isNotAllowed(failed)) {
+        throw failed;
+      }
+      return deleteVersion(name, null) ? mayKeepVersions(failed) : null;
     }
+  }
+
+  private static boolean isNotAllowed(IOException failed) {
+    return failed.getCause() instanceof S3Exception refused
+        && NOT_ALLOWED.contains(refused.statusCode());
+  }
+
+  private IOException mayKeepVersions(IOException failed) {
+    return new IOException(
+        this
+            + " may keep versions of deleted values ("
+            + failed.getMessage()
+            + "): allow s3:ListBucketVersions and s3:DeleteObjectVersion",
+        failed);
   }
 
   /** Returns whether the server only hid the object behind a delete marker. */

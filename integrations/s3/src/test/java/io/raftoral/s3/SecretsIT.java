@@ -50,7 +50,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import software.amazon.awssdk.services.s3.DelegatingS3Client;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Follows confidential values through a node, a versioned SeaweedFS bucket and PostgreSQL. */
 @Isolated
@@ -325,6 +329,48 @@ class SecretsIT {
 
       client.start(ALL, "open", "");
       assertThatThrownBy(() -> client.erase("open")).hasMessageContaining("terminate");
+    }
+  }
+
+  @Test
+  void erasureRemovesVersionsBehindADeleteMarker() throws IOException {
+    try (RaftoralNode node = node().start()) {
+      node.client().start(ECHO, "hidden", secret(1_200_000)).result();
+      node.client().delete("hidden");
+      // As a lifecycle rule does, or a cleanup that lacks the permission.
+      for (String name : bucket.list("", "", 100)) {
+        s3.deleteObject(delete -> delete.bucket(SeaweedFs.BUCKET).key(name));
+      }
+      assertThat(versionsWithSecret()).isNotEmpty();
+
+      node.client().erase("hidden");
+
+      assertThat(versionsWithSecret()).isEmpty();
+    }
+  }
+
+  @Test
+  void withoutPermissionToListVersionsOnlyAnUnversionedBucketIsErased() throws IOException {
+    s3.createBucket(create -> create.bucket("plain"));
+    S3Client restricted =
+        new DelegatingS3Client(s3) {
+          @Override
+          public ListObjectVersionsResponse listObjectVersions(ListObjectVersionsRequest request) {
+            throw S3Exception.builder().statusCode(403).message("Access Denied").build();
+          }
+        };
+    S3ObjectStore versioned = S3ObjectStore.of(restricted, SeaweedFs.BUCKET, "");
+    versioned.put("a/1", SECRET.getBytes(UTF_8));
+    assertThatThrownBy(() -> versioned.erase("a/1")).hasMessageContaining("ListBucketVersions");
+    assertThatThrownBy(() -> versioned.listWithDeleted("a/", "", 10))
+        .hasMessageContaining("ListBucketVersions");
+
+    for (S3Client client : List.of(restricted, s3)) {
+      S3ObjectStore plain = S3ObjectStore.of(client, "plain", "");
+      plain.put("a/1", SECRET.getBytes(UTF_8));
+      assertThat(plain.listWithDeleted("a/", "", 10)).containsExactly("a/1");
+      plain.erase("a/1");
+      assertThat(plain.listWithDeleted("a/", "", 10)).isEmpty();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.raftoral.storage.rocksdb;
 
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.storage.ChecksummedText;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;
@@ -55,6 +56,7 @@ final class IncomingRange {
     Path directory = parent(state).resolve(HexFormat.of().formatHex(from));
     IncomingRange range = new IncomingRange(directory, from.clone(), to.clone());
     range.delete();
+    OwnerOnly.directory(parent(state));
     Files.createDirectories(directory);
     return range;
   }

@@ -1,6 +1,7 @@
 package io.raftoral.storage.rocksdb;
 
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class RocksFiles {
   boolean created() {
     try {
       if (!Files.exists(marker)) {
-        Files.createDirectories(directory);
+        OwnerOnly.directory(directory);
         return false;
       }
     } catch (IOException e) {
@@ -112,7 +113,7 @@ final class RocksFiles {
         return;
       }
       try (FileChannel channel =
-          FileChannel.open(marker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+          FileChannel.open(OwnerOnly.file(marker), StandardOpenOption.WRITE)) {
         channel.force(true);
       }
       Directories.sync(marker.resolveSibling("."));

@@ -1,6 +1,7 @@
 package io.raftoral.storage.wal;
 
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -72,7 +73,7 @@ public interface WalDirectory {
 
       @Override
       public void create() throws IOException {
-        Files.createDirectories(directory);
+        OwnerOnly.directory(directory);
         try (Stream<Path> files = Files.list(directory)) {
           for (Path file : files.toList()) {
             Files.delete(file);

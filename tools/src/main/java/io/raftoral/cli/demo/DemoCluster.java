@@ -4,7 +4,6 @@ import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.examples.orders.FakeShop;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.Ledger;
-import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Owners;
@@ -68,7 +67,6 @@ final class DemoCluster implements AutoCloseable {
     DemoObserver.Listener listener = observer.listener();
     NodeBuilder builder =
         Raftoral.node(name)
-            .bootstrap(BootstrapPolicy.MAJORITY)
             .bootstrapWait(Duration.ZERO)
             .cluster(CLUSTER)
             .listen(address(name))

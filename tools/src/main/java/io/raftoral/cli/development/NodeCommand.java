@@ -89,14 +89,13 @@ final class NodeCommand implements Callable<Integer> {
           "Override members' addresses on this node, after they have moved: n4=host:port,n5=host:port.")
   private @Nullable String addresses;
 
-  // Unlike the library's default, because released scripts start two of three nodes.
   @Option(
       names = "--bootstrap",
       converter = BootstrapArgument.class,
       paramLabel = "POLICY",
       description =
-          "Which initial members must be running and empty to create a new cluster: majority (default), all or never.")
-  private BootstrapPolicy bootstrap = BootstrapPolicy.MAJORITY;
+          "Which initial members must be running and empty to create a new cluster: all (default), majority or never.")
+  private BootstrapPolicy bootstrap = BootstrapPolicy.ALL;
 
   @Option(
       names = "--bootstrap-wait",

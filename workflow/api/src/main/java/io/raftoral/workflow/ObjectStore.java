@@ -41,6 +41,14 @@ public interface ObjectStore {
    */
   List<String> list(String prefix, String after, int limit) throws IOException;
 
+  /**
+   * Like {@link #list}, but includes deleted objects whose content the store still has. A store
+   * that keeps deleted objects must override this, and throw if it cannot list them.
+   */
+  default List<String> listWithDeleted(String prefix, String after, int limit) throws IOException {
+    return list(prefix, after, limit);
+  }
+
   /** Deletes an object, if it exists. */
   void delete(String name) throws IOException;
 

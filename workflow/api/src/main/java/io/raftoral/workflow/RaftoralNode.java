@@ -24,6 +24,17 @@ public interface RaftoralNode extends AutoCloseable {
   NodeHealth health();
 
   /**
+   * Returns whether this instance should receive traffic, and whether a rolling restart may
+   * continue with the next node. Use it as the readiness probe.
+   *
+   * <p>A node becomes ready once it has {@linkplain NodeHealth#caughtUp caught up} and is not
+   * {@linkplain NodeHealth#gated gated}. It is unready once it has stopped, and while only its
+   * peers can serve. It stays ready if the leader is lost, because all instances would otherwise
+   * become unready together.
+   */
+  boolean isReady();
+
+  /**
    * Transfers leadership to another node and waits for the transfer to complete. Does nothing if
    * this node is not the leader.
    *

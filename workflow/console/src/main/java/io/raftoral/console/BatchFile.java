@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.web.Json;
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.internal.payload.Envelopes;
@@ -127,11 +128,10 @@ final class BatchFile {
   static BatchFile create(Path directory, Head head, Envelopes envelopes) {
     BatchFile batchFile = new BatchFile(directory.resolve(head.batch() + EXTENSION), envelopes);
     try {
-      Files.createDirectories(directory);
+      OwnerOnly.directory(directory);
       Files.write(
-          batchFile.file,
+          Files.createFile(batchFile.file, OwnerOnly.fileMode(batchFile.file)),
           (batchFile.line(head) + wereOpenLine(head.wereOpen())).getBytes(StandardCharsets.UTF_8),
-          StandardOpenOption.CREATE_NEW,
           StandardOpenOption.WRITE,
           StandardOpenOption.DSYNC);
     } catch (IOException | PayloadException e) {

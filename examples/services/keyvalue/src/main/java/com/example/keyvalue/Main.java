@@ -2,7 +2,6 @@ package com.example.keyvalue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.server.RaftServer;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -24,7 +23,6 @@ public final class Main {
     try (RaftServer server =
             RaftServer.builder(arguments[0])
                 .peers(arguments[1])
-                .bootstrap(BootstrapPolicy.ALL)
                 .dataDir(Path.of(arguments[2]))
                 .stateMachine(new KeyValueStore())
                 .acceptClients()

@@ -2,7 +2,6 @@ package com.example.locks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.server.NotAppliedException;
 import io.raftoral.server.RaftServer;
 import java.io.BufferedReader;
@@ -32,7 +31,6 @@ public final class Main {
             RaftServer.builder(arguments[0])
                 .cluster("locks")
                 .peers(arguments[1])
-                .bootstrap(BootstrapPolicy.ALL)
                 .dataDir(Path.of(arguments[2]))
                 .stateMachine(new LockTable())
                 .snapshotOnClose(Duration.ofSeconds(10))

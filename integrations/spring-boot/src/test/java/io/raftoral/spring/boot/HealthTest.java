@@ -171,7 +171,7 @@ class HealthTest {
         Proxy.newProxyInstance(
             HealthTest.class.getClassLoader(),
             new Class<?>[] {RaftoralNode.class},
-            (_, _, _) -> health);
+            (_, method, _) -> method.getName().equals("isReady") ? false : health);
   }
 
   private static Health healthWith(NodeProblem.Severity severity) {
@@ -179,12 +179,10 @@ class HealthTest {
   }
 
   @Test
-  void notServingIsTheOnlyProblemThatEndsReadinessAndItLeavesLivenessAlone() {
+  void theNodeDecidesItsReadinessAndAProblemLeavesLivenessAlone() {
     NodeProbes probes = new NodeProbes(nodeWith("not-serving", NodeProblem.Severity.UNAVAILABLE));
     assertThat(probes.isReady(0)).isFalse();
     assertThat(probes.hasFailed()).isFalse();
-    assertThat(new NodeProbes(nodeWith("safe-mode", NodeProblem.Severity.UNAVAILABLE)).isReady(0))
-        .isTrue();
   }
 
   @Test

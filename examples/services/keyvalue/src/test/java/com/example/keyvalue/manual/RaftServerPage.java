@@ -1,7 +1,6 @@
 package com.example.keyvalue.manual;
 
 import com.example.keyvalue.KeyValueStore;
-import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.server.RaftClient;
 import io.raftoral.server.RaftServer;
 import java.nio.file.Path;
@@ -12,7 +11,6 @@ interface RaftServerPage {
     try (RaftServer server =
         RaftServer.builder("n1")
             .peers("n1=127.0.0.1:7101,n2=127.0.0.1:7102,n3=127.0.0.1:7103")
-            .bootstrap(BootstrapPolicy.ALL)
             .dataDir(Path.of("data/n1"))
             .stateMachine(new KeyValueStore())
             .start()) {

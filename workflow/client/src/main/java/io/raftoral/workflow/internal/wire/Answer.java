@@ -38,6 +38,8 @@ import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.internal.base.Texts;
+import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.support.HistoryFacts;
 import java.util.BitSet;
 import java.util.List;
@@ -73,6 +75,20 @@ public sealed interface Answer {
    * The request was not carried out, or its outcome is unknown: {@link Refusal#OUTCOME_UNKNOWN}.
    */
   record Refused(Refusal refusal, String message, RefusalDetail detail) implements Answer {
+    /** Bounds a message that quotes a request. A shortened ciphertext could not be decrypted. */
+    public Refused {
+      message = message.endsWith(")") && Envelopes.isEmbeddedIn(message) ? message : elide(message);
+    }
+
+    /** Keeps both ends of a long message: what has failed, and what to do. */
+    public static String elide(String message) {
+      int kept = 2_000;
+      return message.length() <= 2 * kept + 1
+          ? message
+          : Texts.storable(
+              Texts.cut(message, kept) + message.substring(message.length() - kept));
+    }
+
     /** Creates a refusal without a detail. */
     public Refused(Refusal refusal, String message) {
       this(refusal, message, RefusalDetail.NONE);

@@ -2,6 +2,7 @@ package io.raftoral.workflow.internal.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.v1.BackupProto;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
@@ -30,6 +31,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -416,7 +418,11 @@ public final class BackupFile {
       deleteUnfinished(file);
       String unique = UUID.randomUUID().toString().substring(0, 8);
       partial = file.resolveSibling(file.getFileName() + "~" + unique + ".partial");
-      out = FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+      out =
+          FileChannel.open(
+              partial,
+              Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+              OwnerOnly.fileMode(partial));
     }
 
     /** Keeps killed writers from filling the disk. A writer that is still running will fail. */

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.internal.metrics;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -85,6 +87,7 @@ final class LatencyTimers implements LatencyRecorder {
   private final Consumer<String> onNewQueue;
   private final Set<String> tasks = ConcurrentHashMap.newKeySet();
   private final Consumer<String> onNewTask;
+  private final Map<Tags, AtomicLong> lastWarnings = new ConcurrentHashMap<>();
   private final Set<Tags> failingSteps = ConcurrentHashMap.newKeySet();
   private Consumer<Tags> onNewFailingStep = _ -> {};
   private final Timer commands;
@@ -210,12 +213,31 @@ final class LatencyTimers implements LatencyRecorder {
 
   @Override
   public void runWarned(String workflowType, RunWarning warning) {
+    Tags tags = commonTags.and("type", types.bounded(workflowType), "kind", warning.kind());
     Counter.builder("raftoral.engine.run.warnings")
         .description("Warnings of runs that this node owned, such as unhandled messages")
-        .tags(commonTags)
-        .tags("type", types.bounded(workflowType), "kind", warning.kind())
+        .tags(tags)
         .register(registry)
         .increment((double) warning.count());
+    lastWarnings.computeIfAbsent(tags, this::registerLastWarning).set(nowSeconds());
+  }
+
+  /** A counter cannot show a warning that follows a restart and brings it to its old value. */
+  private AtomicLong registerLastWarning(Tags tags) {
+    String name = "raftoral.engine.run.warnings.last.timestamp";
+    // The gauge of a node that was closed and opened again reads that node's value.
+    registry.find(name).tags(tags).gauges().forEach(registry::remove);
+    AtomicLong seconds = new AtomicLong(nowSeconds());
+    Gauge.builder(name, seconds::get)
+        .description("When a run that this node owned last had such a warning")
+        .baseUnit("seconds")
+        .tags(tags)
+        .register(registry);
+    return seconds;
+  }
+
+  private long nowSeconds() {
+    return TimeUnit.MILLISECONDS.toSeconds(registry.config().clock().wallTime());
   }
 
   @Override

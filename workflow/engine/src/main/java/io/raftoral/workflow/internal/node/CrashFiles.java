@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.node;
 
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.internal.engine.quarantine.CrashStore;
 import io.raftoral.workflow.internal.support.Debugger;
@@ -55,7 +56,7 @@ final class CrashFiles implements CrashStore {
         // Stopping a process at a breakpoint is not a crash of the run.
         return LongBuffer.allocate(TABLE_BYTES / Long.BYTES);
       }
-      try (RandomAccessFile file = new RandomAccessFile(table.toFile(), "rw")) {
+      try (RandomAccessFile file = new RandomAccessFile(OwnerOnly.file(table).toFile(), "rw")) {
         // Allocates the blocks now. A write to a mapped hole would fail when the disk is full.
         file.write(new byte[TABLE_BYTES]);
         return file.getChannel().map(FileChannel.MapMode.READ_WRITE, 0, TABLE_BYTES).asLongBuffer();
@@ -78,7 +79,7 @@ final class CrashFiles implements CrashStore {
   public void saveSuspects(String text) {
     Path temporary = suspects.resolveSibling("suspects.tmp");
     try {
-      try (RandomAccessFile file = new RandomAccessFile(temporary.toFile(), "rw")) {
+      try (RandomAccessFile file = new RandomAccessFile(OwnerOnly.file(temporary).toFile(), "rw")) {
         file.setLength(0);
         file.write(text.getBytes(StandardCharsets.US_ASCII));
         file.getFD().sync();

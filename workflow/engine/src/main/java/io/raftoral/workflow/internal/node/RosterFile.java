@@ -2,6 +2,7 @@ package io.raftoral.workflow.internal.node;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Directories;
+import io.raftoral.proto.OwnerOnly;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.WorkflowProto;
@@ -49,7 +50,7 @@ record RosterFile(DataDirectory directory) {
     Path temporary = directory.path().resolve("roster.new");
     try {
       Files.write(
-          temporary,
+          OwnerOnly.file(temporary),
           roster.encode().toByteArray(),
           StandardOpenOption.CREATE,
           StandardOpenOption.TRUNCATE_EXISTING,

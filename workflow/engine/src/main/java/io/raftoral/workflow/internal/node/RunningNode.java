@@ -92,6 +92,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
    * Whether this node has lost its data and does not vote yet, as the driver loop last reported.
    */
   private volatile boolean rejoining;
+  private volatile boolean hasCaughtUp;
 
   /** The latest measurements, which remain available after the node has stopped. */
   @GuardedBy("this")
@@ -292,6 +293,18 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         engine.stuckRuns(),
         components.engine.healthChecks().problems(),
         components.engine.replayGate().withholdsReadiness());
+  }
+
+  @Override
+  public boolean isReady() {
+    NodeHealth health = health();
+    if (health.caughtUp()) {
+      hasCaughtUp = true;
+    }
+    return hasCaughtUp
+        && health.failure() == null
+        && !health.gated()
+        && health.problems().stream().noneMatch(problem -> problem.kind().equals("not-serving"));
   }
 
   /**

@@ -180,7 +180,10 @@ public final class PayloadCollector {
 
   /** Returns the next page of names. Some stores repeat names, which must not stall the caller. */
   private List<String> list(String folder, String after) throws IOException {
-    List<String> listed = store.objects().list(folder, after, PAGE);
+    return namesAfter(store.objects().list(folder, after, PAGE), after);
+  }
+
+  private static List<String> namesAfter(List<String> listed, String after) throws IOException {
     List<String> page =
         listed.stream().filter(name -> name.compareTo(after) > 0).distinct().sorted().toList();
     if (page.isEmpty() && listed.size() >= PAGE) {
@@ -203,7 +206,8 @@ public final class PayloadCollector {
     // A refusal ends the erasure, so it begins with what may be deleted.
     order.add(current.mayDeleteIn(LargeValues.TRANSFERS) ? 0 : 1, LargeValues.TRANSFERS);
     String folder = order.stream().filter(cursor::startsWith).findFirst().orElse(order.getFirst());
-    List<String> page = list(folder, cursor.equals(folder) ? "" : cursor);
+    String after = cursor.equals(folder) ? "" : cursor;
+    List<String> page = namesAfter(store.objects().listWithDeleted(folder, after, PAGE), after);
     Set<String> objects =
         page.stream()
             .filter(name ->
