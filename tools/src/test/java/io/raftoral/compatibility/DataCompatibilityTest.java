@@ -97,20 +97,7 @@ class DataCompatibilityTest {
 
   @Test
   void thePreviousReleasesBackupIsRestoredAndItsRunsFinishWithTheSameResults() throws IOException {
-    anOlderBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release.previous());
-  }
-
-  @ParameterizedTest
-  @MethodSource("olderReleases")
-  @Tag("long")
-  void anOlderBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release release)
-      throws IOException {
-    extractPayloads(release);
-    builder().restore(release.fixture("state.backup"));
-
-    try (RaftoralNode node = builder().start()) {
-      assertThat(ends(release, node)).isEqualTo(RunOutcomes.fixture(release));
-    }
+    anOldBackupIsHeldAndThenFinishesWithTheSameResults(Release.previous());
   }
 
   @ParameterizedTest
@@ -118,7 +105,7 @@ class DataCompatibilityTest {
   @Tag("long")
   void anOldBackupIsHeldAndThenFinishesWithTheSameResults(Release release) throws IOException {
     extractPayloads(release);
-    builder().restoreAndHold(release.fixture("state.backup"));
+    builder().restoreId("test").restore(release.fixture("state.backup"));
     NodeBuilder builder = builder();
     if (!release.isAtLeast("0.5.0")) {
       // The restored state does not say which types the cluster had, so newer ones are checked too.

@@ -88,7 +88,7 @@ final class ReconcileCommand implements Callable<Integer> {
                 getClass().getClassLoader())) {
       if (!client.recovery().status().allHeld()) {
         throw new UsageException(
-            "the cluster is executing workflows: reconcile after restore --hold, and before recovery resume");
+            "the cluster is executing workflows: reconcile after restore, and before recovery resume");
       }
       OwnerOnly.directory(out.toAbsolutePath());
       ClusterStatus cluster = client.clusterStatus(false);

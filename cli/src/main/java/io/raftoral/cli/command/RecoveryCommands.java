@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code recovery} commands. */
 @Command(
     name = "recovery",
-    description = "Review and resume workflows after 'restore --hold'.",
+    description = "Review and resume workflows after a restore.",
     mixinStandardHelpOptions = true)
 public final class RecoveryCommands extends ClientCommands.Group {
   private final Screen screen;

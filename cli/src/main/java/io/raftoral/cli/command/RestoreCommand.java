@@ -5,23 +5,20 @@ import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
-import io.raftoral.workflow.internal.node.NodeStarter;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code restore} command. */
 @Command(
     name = "restore",
     description = {
       "Restore one node's data directory from a backup.",
-      "Restore every node of the new cluster from the same backup before starting any of them."
+      "Restore every node of the new cluster from the same backup before starting any of them.",
+      "The new cluster executes no workflow until 'raftoral recovery resume'."
     },
     mixinStandardHelpOptions = true,
     footer = {
@@ -64,8 +61,9 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--cluster",
       paramLabel = "NAME",
-      description = "The new cluster's name (default: ${DEFAULT-VALUE}).")
-  private String cluster = "raftoral";
+      description =
+          "The new cluster's name. Another name changes all operation keys (default: the backup's; with --rejoin, raftoral).")
+  private @Nullable String cluster;
 
   @Option(
       names = "--rejoin",
@@ -75,20 +73,16 @@ public final class RestoreCommand implements Callable<Integer> {
       })
   private boolean rejoin;
 
-  @Option(
-      names = "--hold",
-      description =
-          "Execute no workflow until 'raftoral recovery resume'. Recommended; use it on every node.")
+  // Every restore holds. Runbooks that were written for 0.10.0 pass this flag.
+  @Option(names = "--hold", hidden = true)
   private boolean hold;
 
   @Option(
       names = "--restore-id",
       paramLabel = "ID",
       description =
-          "Keeps out nodes of an earlier restore of this file. Recommended; use the same ID on every node, and a new one for each restore.")
+          "Keeps out nodes of an earlier restore of this file. Required without --rejoin; use the same ID on every node, and a new one for each restore.")
   private @Nullable String restoreId;
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Option(names = "--json", description = "Print one JSON object.")
   private boolean json;
@@ -101,34 +95,19 @@ public final class RestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Logging.quiet();
-    NodeBuilder node = Raftoral.node(id).peers(peers).dataDir(data).cluster(cluster);
-    CommandLine command = Objects.requireNonNull(spec).commandLine();
-    if (rejoin && hold) {
-      throw new CommandLine.ParameterException(
-          command, "--hold cannot be used with --rejoin: the node takes its cluster's state");
+    NodeBuilder node = Raftoral.node(id).peers(peers).dataDir(data);
+    if (cluster != null) {
+      node.cluster(cluster);
     }
-    if (restoreId != null) {
-      if (rejoin) {
-        throw new CommandLine.ParameterException(
-            command, "--restore-id cannot be used with --rejoin: the node takes its cluster's ID");
-      }
-      node.restoreId(restoreId);
+    if (rejoin && (hold || restoreId != null)) {
+      throw new UsageException(
+          "--hold and --restore-id cannot be used with --rejoin: the node takes its cluster's state and ID");
     }
-    Backup backup =
-        rejoin ? node.rejoin(file) : hold ? node.restoreAndHold(file) : node.restore(file);
-    boolean held = hold || (!rejoin && NodeStarter.holdsAll(data));
-    if (!rejoin && !held) {
-      command.getErr().println("Warning: " + NodeStarter.WITHOUT_HOLD + ".");
+    if (!rejoin && restoreId == null) {
+      throw new UsageException(
+          "--restore-id is required: choose a new name for this restore, such as attempt-1, and pass it on every node");
     }
-    if (!cluster.equals(backup.cluster())
-        && !command.getParseResult().hasMatchedOption("--cluster")) {
-      command
-          .getErr()
-          .printf(
-              "Warning: the restored cluster is named %s instead of %2$s, which changes all operation keys."
-                  + " To keep them, restore into an empty directory with --cluster %2$s.%n",
-              cluster, backup.cluster());
-    }
+    Backup backup = restoreId == null ? node.rejoin(file) : node.restoreId(restoreId).restore(file);
     if (json) {
       screen.line(
           Json.text(
@@ -136,8 +115,11 @@ public final class RestoreCommand implements Callable<Integer> {
     } else {
       BackupCommand.print(screen, backup);
       screen.line("Restored for " + id + " in " + data.toAbsolutePath(), Tone.GOOD);
-      if (held) {
-        screen.line("All workflows are held. Start the nodes, then see: raftoral recovery status");
+      if (!rejoin) {
+        screen.line(
+            "All workflows are held. Start the nodes with the cluster name "
+                + Objects.requireNonNullElse(cluster, backup.cluster())
+                + ", then see: raftoral recovery status");
       }
     }
     return ExitCode.OK;

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code restore --hold} and {@code recovery}, as an operator uses them. */
+/** {@code restore} and {@code recovery}, as an operator uses them. */
 @Timeout(120)
 class RecoveryCommandsTest {
   private static final WorkflowType<String, String> ECHO =
@@ -188,7 +188,7 @@ class RecoveryCommandsTest {
     try (RaftoralNode node = start("old")) {
       node.client().backup(directory.resolve("backup"), false);
     }
-    assertThat(restore("held", "--hold").exitCode()).isZero();
+    assertThat(restore("held", "--restore-id=1").exitCode()).isZero();
     return start("held");
   }
 
@@ -245,7 +245,7 @@ class RecoveryCommandsTest {
                   .out())
           .contains("--standby");
     }
-    CommandResult restored = restore("again");
+    CommandResult restored = restore("again", "--restore-id=2");
     assertThat(restored.err()).isEmpty();
     assertThat(restored.out()).contains("All workflows are held");
   }
@@ -256,11 +256,13 @@ class RecoveryCommandsTest {
       node.client().start(ECHO, "before", "").result();
       node.client().backup(directory.resolve("backup"), false);
     }
-    assertThat(restore("unheld").err()).contains("Warning: restored without the hold");
-    assertThat(restore("held", "--hold", "--rejoin").exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(restore("held", "--hold").err()).isEmpty();
+    assertThat(restore("held").err()).contains("--restore-id is required");
+    assertThat(directory.resolve("held")).doesNotExist();
+    assertThat(restore("held", "--restore-id=1", "--rejoin").exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(restore("held", "--restore-id=1").err()).isEmpty();
+    assertThat(restore("other", "--restore-id=2", "--hold").err()).isEmpty();
     assertThat(DataDirectory.readIdentity(directory.resolve("held")).origin())
-        .isNotEqualTo(DataDirectory.readIdentity(directory.resolve("unheld")).origin());
+        .isNotEqualTo(DataDirectory.readIdentity(directory.resolve("other")).origin());
 
     try (RaftoralNode node = start("held")) {
       WorkflowHandle<String> run = node.client().start(ECHO, "a", "done");
@@ -329,7 +331,7 @@ class RecoveryCommandsTest {
       assertThatThrownBy(() -> node.client().restart("all", 1)).hasMessageContaining("unjoined");
     }
     ledger.clear();
-    assertThat(restore("held", "--hold").exitCode()).isZero();
+    assertThat(restore("held", "--restore-id=1").exitCode()).isZero();
     try (RaftoralNode node = start("held")) {
       RaftoralClient client = node.client();
       client.recovery().resumeExcept(ids);
@@ -367,7 +369,7 @@ class RecoveryCommandsTest {
       }
       node.client().backup(directory.resolve("backup"), false);
     }
-    assertThat(restore("held", "--hold").exitCode()).isZero();
+    assertThat(restore("held", "--restore-id=1").exitCode()).isZero();
     try (RaftoralNode node = start("held")) {
       RaftoralClient client = node.client();
       client.recovery().resumeExcept(ids);
@@ -409,7 +411,7 @@ class RecoveryCommandsTest {
       awaitActivity(node.client(), "child", "signal");
       node.client().backup(directory.resolve("backup"), false);
     }
-    assertThat(restore("held", "--hold").exitCode()).isZero();
+    assertThat(restore("held", "--restore-id=1").exitCode()).isZero();
     try (RaftoralNode node = start("held")) {
       RaftoralClient client = node.client();
       client.recovery().resumeExcept(ids);
@@ -434,7 +436,7 @@ class RecoveryCommandsTest {
       node.client().start(order, "a", "a", options.withTimeout(Duration.ofMillis(1)));
       node.client().backup(directory.resolve("backup"), false);
     }
-    assertThat(restore("held", "--hold").exitCode()).isZero();
+    assertThat(restore("held", "--restore-id=1").exitCode()).isZero();
     try (RaftoralNode node = start("held")) {
       node.client().recovery().resumeExcept(List.of("a"));
 
@@ -480,7 +482,7 @@ class RecoveryCommandsTest {
               .toList();
       node.client().backup(directory.resolve("backup"), false);
     }
-    assertThat(restore("held", "--hold").exitCode()).isZero();
+    assertThat(restore("held", "--restore-id=1").exitCode()).isZero();
     String cluster = kept.getFirst().split("/", 2)[0];
     try (RaftoralNode node = start("held")) {
       for (String suffix : List.of("", "/1", "/2/30", "/1-refund", ",12/31/2026")) {

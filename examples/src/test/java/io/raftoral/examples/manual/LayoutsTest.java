@@ -99,7 +99,7 @@ class LayoutsTest {
 
     standby.client().backup(disk.resolve("backup"), true);
     NodeBuilder replacement = node("r1").peers("r1=" + address("r1")).register(Invoicing.class);
-    replacement.restoreAndHold(disk.resolve("backup"));
+    replacement.restoreId("test").restore(disk.resolve("backup"));
     try (RaftoralNode restored = replacement.start()) {
       restored.client().recovery().resumeExcept(List.of());
       assertThat(approve(restored.client(), "i")).isEqualTo("sent");

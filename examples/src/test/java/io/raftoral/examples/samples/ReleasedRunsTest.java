@@ -44,9 +44,10 @@ class ReleasedRunsTest {
     NodeBuilder builder =
         Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory);
     samples.forEach(builder::register);
-    builder.restore(BACKUP);
+    builder.restoreId("test").restore(BACKUP);
     try (RaftoralNode node = builder.start()) {
       RaftoralClient client = node.client();
+      client.recovery().resumeExcept(List.of());
       List<RunSummary> runs = client.stream(RunFilter.ALL).toList();
       assertThat(runs).hasSizeGreaterThan(100);
       for (RunSummary run : runs) {

@@ -112,8 +112,9 @@ class ExportOperationsIT {
       database.awaitRuns(3);
     }
     NodeBuilder restored = node("new", JdbcExporter.of(source));
-    Backup backup = restored.restore(file);
+    Backup backup = restored.restoreId("test").restore(file);
     try (RaftoralNode node = restored.start()) {
+      node.client().recovery().resumeExcept(List.of());
       node.client().handle("restored", String.class).signal("go", "second");
       database.awaitRuns(4);
       assertThat(

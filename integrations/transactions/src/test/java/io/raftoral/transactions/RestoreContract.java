@@ -443,7 +443,7 @@ abstract class RestoreContract {
   private void restoreAs(String cluster) {
     node.close();
     NodeBuilder builder = builder(cluster);
-    builder.restoreAndHold(directory.resolve("backup"));
+    builder.restoreId("test").restore(directory.resolve("backup"));
     start(builder);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.MemoryLedger;
+import io.raftoral.storage.DataDirectory;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
@@ -57,24 +58,24 @@ class BackupCommandsTest {
   }
 
   @Test
-  void aRestoreWarnsIfTheDefaultNameRenamesTheCluster() {
+  void aRestoreKeepsTheNameOfTheBackupUnlessToldOtherwise() {
     Path file = temporary.resolve("b.raftoral");
     try (RaftoralNode node = node(temporary.resolve("old")).cluster("shop").start()) {
       CommandResult.of("backup", "--peers", node.address(), "--out", file.toString());
     }
-    assertThat(restore(file, "default").err()).contains("operation keys", "--cluster shop");
-    assertThat(restore(file, "same", "--cluster=shop").err()).isEmpty();
-    assertThat(restore(file, "copy", "--cluster=staging").err()).isEmpty();
+    restore(file, "default");
+    restore(file, "copy", "--cluster=staging");
+    assertThat(DataDirectory.readIdentity(temporary.resolve("default")).cluster()).isEqualTo("shop");
+    assertThat(DataDirectory.readIdentity(temporary.resolve("copy")).cluster()).isEqualTo("staging");
   }
 
-  private CommandResult restore(Path file, String directory, String... options) {
+  private void restore(Path file, String directory, String... options) {
     List<String> arguments =
-        new ArrayList<>(List.of("restore", "--hold", "--id=n1", "--peers=n1=127.0.0.1:0"));
+        new ArrayList<>(List.of("restore", "--restore-id=1", "--id=n1", "--peers=n1=127.0.0.1:0"));
     arguments.addAll(List.of("--from=" + file, "--data=" + temporary.resolve(directory)));
     arguments.addAll(List.of(options));
     CommandResult result = CommandResult.of(arguments.toArray(String[]::new));
     assertThat(result.exitCode()).as(result.toString()).isZero();
-    return result;
   }
 
   @Test
@@ -95,6 +96,7 @@ class BackupCommandsTest {
     Path data = temporary.resolve("new");
     String[] restore = {
       "restore",
+      "--restore-id=1",
       "--from",
       file,
       "--id",

@@ -111,7 +111,7 @@ class RecoveryDrillIT {
     List<ChildProcess> restores = new ArrayList<>();
     for (String node : nodes) {
       String restore =
-          "restore --hold --from shop.backup --cluster shop --id %s --data %s --peers %s"
+          "restore --restore-id drill --from shop.backup --cluster shop --id %s --data %s --peers %s"
               .formatted(node, node, peers(nodes));
       restores.add(launch("restore-" + node, cli(restore)));
     }

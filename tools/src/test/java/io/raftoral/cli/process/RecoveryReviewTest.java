@@ -227,7 +227,7 @@ class RecoveryReviewTest {
 
   private void restore() {
     node.close();
-    builder("new").restoreAndHold(directory.resolve("backup"));
+    builder("new").restoreId("test").restore(directory.resolve("backup"));
     node = builder("new").start();
     client = node.client();
   }

@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resumes the workflows of a cluster after {@link NodeBuilder#restoreAndHold}. Every method may be
+ * Resumes the workflows of a cluster after {@link NodeBuilder#restore}. Every method may be
  * repeated after a failure. Thread-safe.
  *
  * <p>A <i>held</i> workflow accepts starts and messages, but executes no code and does not time

@@ -38,6 +38,7 @@ public final class NodeBuilder {
   private @Nullable String restoreId;
   private final List<WorkflowType<?, ?>> types = new ArrayList<>();
   private String cluster = "raftoral";
+  private boolean isClusterNamed;
   private @Nullable HostPort listen;
   private @Nullable HostPort advertise;
   private @Nullable SortedMap<String, HostPort> peers;
@@ -222,6 +223,7 @@ public final class NodeBuilder {
   /** Sets the cluster name, which must be the same on every node. Default: {@code raftoral}. */
   public NodeBuilder cluster(String name) {
     cluster = Names.check("cluster", name);
+    isClusterNamed = true;
     return this;
   }
 
@@ -803,10 +805,10 @@ public final class NodeBuilder {
   }
 
   /**
-   * Names one restore, which {@link #restore} or {@link #restoreAndHold} then performs. Use the
-   * same ID on all nodes, and a new one for each restore. Nodes with different IDs refuse each
-   * other. Without an ID, a node that is left over from an earlier restore of the same file can
-   * bring back the data that was to be discarded. Starting a node does not need the ID.
+   * Names one restore, which {@link #restore} then performs. Use the same ID on all nodes, and a
+   * new one for each restore. Nodes with different IDs refuse each other, so a node that is left
+   * over from an earlier restore cannot bring back discarded data. Starting a node does not need
+   * the ID.
    *
    * @param id 1 to 128 ASCII letters, digits, dots, underscores and dashes
    */
@@ -817,32 +819,27 @@ public final class NodeBuilder {
 
   /**
    * Restores a backup into the data directory, without starting the node. Restore the same backup
-   * on every node of a new cluster, which then starts from the backed-up state. First set the
-   * {@link #peers}, {@link #dataDir} and {@link #cluster} with which the node will be started. The
-   * number and names of the nodes may differ from the old cluster's.
+   * on every node of a new cluster. First set the {@link #restoreId}, and the {@link #peers} and
+   * {@link #dataDir} with which the node will be started. The number and names of the nodes may
+   * differ from the old cluster's. The cluster keeps the backup's name unless you have set {@link
+   * #cluster}; another name changes all operation keys.
    *
-   * <p>Open runs resume from their last checkpoint in the backup. Side effects executed after that
-   * checkpoint are executed again, not always with the same idempotency keys, and new side effects
-   * may get keys that were already used. Prefer {@link #restoreAndHold}.
+   * <p>Side effects that ran after the backup may run again with new keys. The new cluster
+   * therefore executes no workflow until it is resumed through {@link RaftoralClient#recovery}.
    *
    * @param backup a file written by {@link RaftoralClient#backup}
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup restore(Path backup) {
-    return restoreId == null
-        ? Providers.nodes().restore(restoreTarget(), backup)
-        : Providers.nodes().restoreWithId(restoreTarget(), backup, restoreId, false);
+    String id = required(restoreId, "restoreId", "a new name for this restore, the same on all nodes");
+    Backup restored = Providers.nodes().restore(restoreTarget(), backup, id, !isClusterNamed);
+    cluster = isClusterNamed ? cluster : restored.cluster();
+    return restored;
   }
 
-  /**
-   * Like {@link #restore}, but the new cluster executes no workflow until it is resumed through
-   * {@link RaftoralClient#recovery}, and new runs do not reuse the keys of lost ones. Restore every
-   * node this way.
-   */
+  /** Does the same as {@link #restore}, which always holds the workflows. */
   public Backup restoreAndHold(Path backup) {
-    return restoreId == null
-        ? Providers.nodes().restoreAndHold(restoreTarget(), backup)
-        : Providers.nodes().restoreWithId(restoreTarget(), backup, restoreId, true);
+    return restore(backup);
   }
 
   /**

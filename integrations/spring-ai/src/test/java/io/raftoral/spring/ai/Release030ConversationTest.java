@@ -16,6 +16,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -132,8 +133,9 @@ class Release030ConversationTest {
               openAiChunk("", "'stop'"),
               "[DONE]"));
       NodeBuilder builder = node(directory, provider, WorkflowType::withDefaultRetriesAccepted);
-      builder.restore(BACKUP);
+      builder.restoreId("test").restore(BACKUP);
       try (RaftoralNode node = builder.start()) {
+        node.client().recovery().resumeExcept(List.of());
         node.client().handle("open", String.class).signal("ask", "Thank you");
         assertThat(node.client().handle("open", String.class).result())
             .isEqualTo("We will refund 1 / You are welcome");

@@ -126,9 +126,10 @@ class ClusterTest {
               .peers("n1=127.0.0.1:0")
               .dataDir(directory.resolve("data"))
               .register(values.withDefaultRetriesAccepted());
-      node.restore(FIXTURES.resolve("state.backup"));
+      node.restoreId("test").restore(FIXTURES.resolve("state.backup"));
       List<String> recorded = Files.readAllLines(FIXTURES.resolve("ends.txt"));
       try (RaftoralNode started = node.start()) {
+        started.client().recovery().resumeExcept(List.of());
         for (String id : List.of("early values", "late values")) {
           started.client().handle(id).signal("finish", "finished ");
           started.client().handle(id).result(TIMEOUT);

@@ -39,14 +39,12 @@ public interface NodeProvider {
    */
   record Restored(Path dataDir, String cluster, String node, SortedMap<String, Long> members) {}
 
-  /** Restores a backup for a node of a new cluster; see {@link NodeBuilder#restore}. */
-  Backup restore(Restored node, Path backup);
-
-  /** Restores a backup with the hold; see {@link NodeBuilder#restoreAndHold}. */
-  Backup restoreAndHold(Restored node, Path backup);
-
-  /** Restores a backup under an ID; see {@link NodeBuilder#restoreId}. */
-  Backup restoreWithId(Restored node, Path backup, String restoreId, boolean hold);
+  /**
+   * Restores a backup for a node of a new cluster; see {@link NodeBuilder#restore}.
+   *
+   * @param keepsName whether the backup's cluster name replaces that of {@code node}
+   */
+  Backup restore(Restored node, Path backup, String restoreId, boolean keepsName);
 
   /** Restores a backup for a node that rejoins its cluster; see {@link NodeBuilder#rejoin}. */
   Backup rejoin(Restored node, Path backup);

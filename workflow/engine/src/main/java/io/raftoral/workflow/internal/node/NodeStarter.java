@@ -2,7 +2,6 @@ package io.raftoral.workflow.internal.node;
 
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.raftoral.node.BackupSource;
-import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.SnapshotMetadata;
@@ -20,7 +19,6 @@ import io.raftoral.workflow.internal.engine.state.apply.Restores;
 import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.internal.engine.state.store.StateImage;
 import io.raftoral.workflow.internal.engine.state.store.StateImage.NewCluster;
-import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.metrics.NodeMeters;
 import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import io.raftoral.workflow.internal.spi.NodeProvider;
@@ -35,7 +33,6 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Starts nodes for {@link io.raftoral.workflow.NodeBuilder} and restores data directories from
@@ -47,18 +44,7 @@ import org.slf4j.Logger;
  * members of the new cluster.
  */
 public final class NodeStarter implements NodeProvider {
-  /** The warning for a restore without the hold. */
-  public static final String WITHOUT_HOLD =
-      "restored without the hold, so workflows continue at once. Side effects since the backup may run twice, and new ones may get used keys and be skipped. To review them first, restore with --hold or restoreAndHold";
-
-  /**
-   * Part of the origin: nodes that disagree about the hold have different states, and must not
-   * connect.
-   */
-  private static final String HELD = "-held";
-
   private static final KeyLayout KEYS = new KeyLayout(NodeComponents.GROUP);
-  private static final Logger LOG = QueuedLog.of(NodeStarter.class);
 
   /** For the service loader. */
   public NodeStarter() {}
@@ -78,40 +64,28 @@ public final class NodeStarter implements NodeProvider {
     return NodeMeters.of(node);
   }
 
-  /**
-   * Restores a backup into an empty directory to bootstrap a new cluster, whose origin is the
-   * backup's ID. The whole backup is verified before anything is written.
-   */
+  /** The origin has the form that 0.10.0 gave to a restore with the hold, so that both connect. */
   @Override
-  public Backup restore(Restored node, Path file) {
-    return restore(node, file, id -> id, false);
-  }
-
-  @Override
-  public Backup restoreAndHold(Restored node, Path file) {
-    return restore(node, file, id -> id + HELD, true);
-  }
-
-  @Override
-  public Backup restoreWithId(Restored node, Path file, String restoreId, boolean hold) {
-    return restore(node, file, id -> id + (hold ? HELD : "") + "/" + restoreId, hold);
+  public Backup restore(Restored node, Path file, String restoreId, boolean keepsName) {
+    return restore(node, file, id -> id + "-held/" + restoreId, keepsName);
   }
 
   /**
-   * Like {@link #restore(Restored, Path)}, but {@code origin} derives the new cluster's origin from
-   * the backup's ID.
+   * Restores a backup into an empty directory to bootstrap a new cluster, which holds all
+   * workflows. The whole backup is verified before anything is written.
+   *
+   * @param origin derives the new cluster's origin from the backup's ID
    */
   public static Backup restore(
-      Restored node, Path file, UnaryOperator<String> origin, boolean hold) {
-    Identity nodeIdentity = identity(node);
+      Restored node, Path file, UnaryOperator<String> origin, boolean keepsName) {
     Backup backup = BackupFile.read(file, part -> {});
+    String cluster = keepsName ? backup.cluster() : node.cluster();
+    Identity nodeIdentity = identity(node, cluster);
     ConfState members = ConfState.ofVoters(List.copyOf(nodeIdentity.initialMembers().values()));
     BackupSource source = source(backup);
-    String clusterId =
-        backup.cluster().equals(nodeIdentity.cluster())
-            ? null
-            : clusterId(backup, nodeIdentity.cluster());
-    NewCluster newCluster = new NewCluster(members, clusterId);
+    String clusterId = clusterId(backup, cluster);
+    NewCluster newCluster =
+        new NewCluster(members, backup.cluster().equals(cluster) ? null : clusterId);
     restoreDirectory(
         node.dataDir(),
         nodeIdentity.withOrigin(origin.apply(backup.id())),
@@ -119,19 +93,8 @@ public final class NodeStarter implements NodeProvider {
         backup,
         newCluster,
         source.newClusterState(),
-        store -> {
-          if (!Restores.record(KEYS, store, hold, clusterId(backup, node.cluster())).getAllHeld()) {
-            LOG.warn("Node {}: {}", node.node(), WITHOUT_HOLD);
-          }
-        });
+        store -> Restores.record(KEYS, store, true, clusterId));
     return backup;
-  }
-
-  /** Whether the directory of a stopped node holds all workflows. */
-  public static boolean holdsAll(Path dataDir) {
-    try (RocksStateStore store = RocksStateStore.open(DataDirectory.statePath(dataDir))) {
-      return new StateReader(KEYS, store).recovery().getAllHeld();
-    }
   }
 
   /**
@@ -147,7 +110,7 @@ public final class NodeStarter implements NodeProvider {
   /** Restores the directory of a node that rejoins the cluster from which the backup was taken. */
   @Override
   public Backup rejoin(Restored node, Path file) {
-    Identity nodeIdentity = identity(node);
+    Identity nodeIdentity = identity(node, node.cluster());
     Backup backup = BackupFile.read(file, part -> {});
     if (!backup.cluster().equals(nodeIdentity.cluster())) {
       throw new ConfigurationException(
@@ -176,9 +139,9 @@ public final class NodeStarter implements NodeProvider {
     return new FileReplay(replay, excluded).run();
   }
 
-  private static Identity identity(Restored node) {
+  private static Identity identity(Restored node, String cluster) {
     long id = node.members().getOrDefault(node.node(), 0L);
-    return new Identity(node.cluster(), node.node(), id, node.members());
+    return new Identity(cluster, node.node(), id, node.members());
   }
 
   private static void restoreDirectory(

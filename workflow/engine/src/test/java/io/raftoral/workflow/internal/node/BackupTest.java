@@ -104,10 +104,11 @@ class BackupTest {
     }
     assertThat(BackupFile.read(file, part -> {})).isEqualTo(backup);
     try (TestCluster restored = cluster("new", 2)) {
-      restored.builder("n1").restore(file);
-      restored.builder("n2").restore(file);
+      restored.builder("n1").restoreId("test").restore(file);
+      restored.builder("n2").restoreId("test").restore(file);
       try (TestCluster running = restored.startAll();
           RaftoralClient client = running.remote()) {
+        client.recovery().resumeExcept(List.of());
         assertThat(client.handle("done", Integer.class).result()).isEqualTo(16);
         client.handle("under way").signal("go", 2);
         assertThat(client.handle("under way", Integer.class).result()).isEqualTo(23);
@@ -139,8 +140,9 @@ class BackupTest {
             .dataDir(directory.resolve("r1"))
             .electionTimeout(TestCluster.ELECTION_TIMEOUT)
             .register(TWO_EFFECTS);
-    builder.restore(file);
+    builder.restoreId("test").restore(file);
     try (RaftoralNode node = builder.start()) {
+      node.client().recovery().resumeExcept(List.of());
       node.client().start(TWO_EFFECTS, "after", 1);
       for (String id : List.of("before", "after")) {
         node.client().handle(id).signal("go", 1);
@@ -203,9 +205,10 @@ class BackupTest {
           return Instant.now().toString();
         });
     try (TestCluster restored = new TestCluster(directory.resolve("new"), 2, quick)) {
-      restored.builder("n1").restore(file);
-      restored.builder("n2").restore(file);
+      restored.builder("n1").restoreId("test").restore(file);
+      restored.builder("n2").restoreId("test").restore(file);
       RaftoralClient client = restored.startAll().leader().client();
+      client.recovery().resumeExcept(List.of());
       assertThat(client.queues().describe("orders"))
           .extracting(QueueDescription::limits, QueueDescription::paused, QueueDescription::waits)
           .containsExactly(orders.limits(), true, orders.waits());
@@ -255,7 +258,7 @@ class BackupTest {
       }
     }
     try (TestCluster singleNode = cluster("new", 1)) {
-      singleNode.builder("n1").restore(file);
+      singleNode.builder("n1").restoreId("test").restore(file);
       assertThat(singleNode.start("n1").client().handle("1", Integer.class).result()).isEqualTo(3);
     }
   }
@@ -269,10 +272,11 @@ class BackupTest {
       old.leader().client().backup(file, false);
     }
     try (TestCluster restored = cluster("new", 3)) {
-      restored.builder("n1").restore(file);
-      restored.builder("n2").restore(file);
+      restored.builder("n1").restoreId("test").restore(file);
+      restored.builder("n2").restoreId("test").restore(file);
       List.of("n1", "n2", "n3").forEach(restored::start);
       RaftoralClient client = restored.node("n1").client();
+      client.recovery().resumeExcept(List.of());
       client.handle("1").signal("go", 1);
       assertThat(client.handle("1", Integer.class).result()).isEqualTo(3);
       await()
@@ -313,10 +317,10 @@ class BackupTest {
       byte[] flipped = whole.clone();
       flipped[at] ^= 4;
       Files.write(file, flipped);
-      assertThatThrownBy(() -> fresh.builder("n1").restore(file))
+      assertThatThrownBy(() -> fresh.builder("n1").restoreId("test").restore(file))
           .isInstanceOf(ConfigurationException.class);
       Files.write(file, java.util.Arrays.copyOf(whole, at));
-      assertThatThrownBy(() -> fresh.builder("n1").restore(file))
+      assertThatThrownBy(() -> fresh.builder("n1").restoreId("test").restore(file))
           .isInstanceOf(ConfigurationException.class);
     }
     assertThat(fresh.directory("n1")).doesNotExist();

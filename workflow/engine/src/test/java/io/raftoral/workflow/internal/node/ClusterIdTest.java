@@ -85,15 +85,17 @@ class ClusterIdTest {
       node.client().backup(file, false);
     }
     NodeBuilder same = node("same", "shop");
-    same.restore(file);
+    same.restoreId("test").restore(file);
     try (RaftoralNode node = same.start()) {
+      node.client().recovery().resumeExcept(List.of());
       assertThat(key(node, "o-2")).isEqualTo(old);
     }
     List<String> copies = new ArrayList<>();
     for (String dataDirectory : List.of("copy", "copy of a second node")) {
       NodeBuilder copy = node(dataDirectory, "copy");
-      copy.restore(file);
+      copy.restoreId("test").restore(file);
       try (RaftoralNode node = copy.start()) {
+        node.client().recovery().resumeExcept(List.of());
         copies.add(key(node, "o-2"));
       }
     }

@@ -91,6 +91,23 @@ class DefaultNodeTest {
   }
 
   @Test
+  void aRestoreNeedsAnIdAndKeepsTheNameAndHolds() {
+    Path backup = directory.resolve("backup");
+    try (RaftoralNode node = node(directory.resolve("old")).cluster("shop").start()) {
+      node.client().backup(backup, false);
+    }
+    NodeBuilder builder = node(directory.resolve("new"));
+    assertThatThrownBy(() -> builder.restore(backup)).hasMessageContaining("restoreId");
+
+    builder.restoreId("first").restore(backup);
+
+    try (RaftoralNode node = builder.start()) {
+      assertThat(node.client().clusterStatus(false).cluster()).isEqualTo("shop");
+      assertThat(node.client().recovery().status().allHeld()).isTrue();
+    }
+  }
+
+  @Test
   void noRefusalRepeatsAHugeName() {
     String huge = "x".repeat(1_000_000);
     try (RaftoralNode node = node(directory).start();

@@ -238,7 +238,7 @@ class LostDirectoryTest {
       cluster.killAll();
       for (String name : List.of("n1", "n2", "n3")) {
         delete(cluster.directory(name));
-        cluster.builder(name).restore(file);
+        cluster.builder(name).restoreId("test").restore(file);
       }
       cluster.startAll();
       assertThat(cluster.leader().client().handle("paid", Integer.class).result()).isEqualTo(42);

@@ -160,7 +160,7 @@ class MembershipTest {
       backup = client.backup(file, false);
     }
     TestCluster restored = new TestCluster(directory.resolve("new"), 1, TWICE);
-    restored.builder("n1").restore(file);
+    restored.builder("n1").restoreId("test").restore(file);
     try (restored) {
       RaftoralClient client = restored.start("n1").client();
       assertThat(client.clusterStatus().nodes()).extracting(NodeStatus::node).containsExactly("n1");

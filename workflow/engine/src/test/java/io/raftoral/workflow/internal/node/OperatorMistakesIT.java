@@ -271,7 +271,7 @@ class OperatorMistakesIT {
     node("n1").client().backup(backup, false);
     order("n1");
     moveAside("n3");
-    oneOfThree("n3").restore(backup);
+    oneOfThree("n3").restoreId("test").restore(backup);
     start(oneOfThree("n3"));
 
     followTheAdviceOfTheRefusedThirdNode();
@@ -286,6 +286,7 @@ class OperatorMistakesIT {
     moveAside("n1");
     ALL.forEach(name -> oneOfThree(name).restoreId("first").restore(backup));
     ALL.forEach(name -> start(oneOfThree(name)));
+    node("n3").client().recovery().resumeExcept(List.of());
     node("n3").client().start(PING, "discarded", "").result();
     killNodes();
     for (String name : List.of("n1", "n2")) {
@@ -293,6 +294,7 @@ class OperatorMistakesIT {
       oneOfThree(name).restoreId("second").restore(backup);
     }
     ALL.reversed().forEach(name -> start(oneOfThree(name)));
+    node("n1").client().recovery().resumeExcept(List.of());
 
     followTheAdviceOfTheRefusedThirdNode();
     assertUnknown("n3", "discarded");

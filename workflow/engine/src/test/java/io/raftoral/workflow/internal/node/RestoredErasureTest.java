@@ -62,8 +62,10 @@ class RestoredErasureTest {
   }
 
   private RaftoralNode restore(String directory) {
-    builder(directory).restore(data.resolve("backup"));
-    return builder(directory).start();
+    builder(directory).restoreId("test").restore(data.resolve("backup"));
+    RaftoralNode node = builder(directory).start();
+    node.client().recovery().resumeExcept(List.of());
+    return node;
   }
 
   private NodeBuilder builder(String directory) {

@@ -75,8 +75,8 @@ class StandbyNodeTest {
       }
     }
     try (TestCluster restored = new TestCluster(directory.resolve("new"), 2, WAITING)) {
-      restored.builder("n1").restoreAndHold(file);
-      restored.builder("n2").restoreAndHold(file);
+      restored.builder("n1").restoreId("test").restore(file);
+      restored.builder("n2").restoreId("test").restore(file);
       RaftoralNode node = restored.startAll().follower();
       node.client().handle("b").signal("go", "done");
       assertThat(node.health().problems())

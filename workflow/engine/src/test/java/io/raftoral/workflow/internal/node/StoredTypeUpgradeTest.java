@@ -152,7 +152,7 @@ class StoredTypeUpgradeTest {
       node.client().backup(backup, false);
     }
     NodeBuilder restored = node("r1", UNSTATED);
-    restored.restore(backup);
+    restored.restoreId("test").restore(backup);
 
     assertThatThrownBy(restored::start).hasMessageContaining("state retry on");
   }

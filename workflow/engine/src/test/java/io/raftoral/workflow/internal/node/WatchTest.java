@@ -159,9 +159,10 @@ class WatchTest {
     for (String name : List.of("original", "restored", "again")) {
       try (TestCluster cluster = new TestCluster(directory.resolve(name), 1, ECHO)) {
         if (!cursors.isEmpty()) {
-          cluster.builder("n1").restore(backup);
+          cluster.builder("n1").restoreId("test").restore(backup);
         }
         RaftoralClient client = cluster.startAll().leader().client();
+        client.recovery().resumeExcept(List.of());
         WorkflowHandle<String> run = client.start(ECHO, "w", "a");
         run.awaitValue("value", String.class, "a"::equals, WAIT);
         if (cursors.isEmpty()) {

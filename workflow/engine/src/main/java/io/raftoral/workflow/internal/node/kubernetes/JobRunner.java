@@ -35,8 +35,7 @@ public final class JobRunner {
       switch (String.join(" ", arguments)) {
         case "members" -> changeMembers();
         case "backup" -> backUp();
-        case "restore" -> requestRestore(false);
-        case "restore --hold" -> requestRestore(true);
+        case "restore", "restore --hold" -> requestRestore();
         default -> throw new ConfigurationException("name one job: members, backup or restore");
       }
     } catch (RaftoralException e) {
@@ -71,7 +70,7 @@ public final class JobRunner {
     log.info("Wrote " + file.getFileName());
   }
 
-  private static void requestRestore(boolean hold) throws IOException {
+  private static void requestRestore() throws IOException {
     String file = required("RESTORE_FROM");
     // Tools that render the chart without access to the cluster run this job on every deployment.
     if (file.equals(optional("DEPLOYED_RESTORE_FROM"))) {
@@ -80,7 +79,7 @@ public final class JobRunner {
     }
     var backup =
         RestoreRequest.create(
-            Path.of(required("RESTORE_REQUEST")), file, cluster().pods().keySet(), hold);
+            Path.of(required("RESTORE_REQUEST")), file, cluster().pods().keySet());
     log.info("The nodes will restore the state of " + backup.takenAt() + " when they next start");
   }
 

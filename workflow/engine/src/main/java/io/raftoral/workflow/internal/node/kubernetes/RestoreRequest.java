@@ -29,12 +29,13 @@ import org.slf4j.Logger;
  * acknowledged entries, and two such nodes would roll the cluster back.
  *
  * <pre>
- * DIR/request       the backup's file name, the origin, the members and optionally "hold", one line each
+ * DIR/request       the backup's file name, the origin, the members and "hold", one line each
  * DIR/NODE.pending  exists until that node has restored the backup
  * </pre>
  *
  * @param origin identifies the restored cluster. It differs between restores of the same backup,
  *     because the cluster that is being replaced may still be running
+ * @param hold false only in a request of an older release
  */
 record RestoreRequest(
     Path directory, Path backup, String origin, SortedSet<String> members, boolean hold) {
@@ -46,7 +47,7 @@ record RestoreRequest(
    *
    * @throws ConfigurationException if the backup is unusable, or has been restored before
    */
-  static Backup create(Path directory, String fileName, Set<String> members, boolean hold)
+  static Backup create(Path directory, String fileName, Set<String> members)
       throws IOException {
     Path file = directory.resolveSibling(fileName);
     Path volume = directory.resolveSibling("");
@@ -61,7 +62,7 @@ record RestoreRequest(
     RestoreRequest earlier = read(directory);
     if (earlier != null) {
       if (earlier.members.equals(members)
-          && earlier.hold == hold
+          && earlier.hold
           && members.stream().allMatch(node -> Files.exists(pending(directory, node)))) {
         return backup;
       }
@@ -83,7 +84,7 @@ record RestoreRequest(
             fileName,
             backup.id() + "-" + unique,
             String.join(",", members),
-            hold ? "hold\n" : ""),
+            "hold\n"),
         StandardOpenOption.CREATE_NEW,
         StandardOpenOption.SYNC);
     for (String node : members) {
@@ -123,6 +124,13 @@ record RestoreRequest(
     if (Files.notExists(pending(directory, node))) {
       return;
     }
+    if (!hold) {
+      // Other nodes may have restored without the hold, and would have a different state.
+      throw new ConfigurationException(
+          "an older release has requested this restore without the hold. Complete it with that release, or delete "
+              + directory
+              + " and request it again");
+    }
     boolean hasData = DataDirectory.isOwned(dataDir) && !DataDirectory.isPartlyFilled(dataDir);
     if (!hasData || !DataDirectory.readIdentity(dataDir).origin().equals(origin)) {
       if (hasData) {
@@ -133,7 +141,7 @@ record RestoreRequest(
           new NodeProvider.Restored(dataDir, cluster, node, NodeSettings.ids(members)),
           backup,
           _ -> origin,
-          hold);
+          false);
       log.info("Node {} has restored {}", node, backup);
     }
     Files.delete(pending(directory, node));

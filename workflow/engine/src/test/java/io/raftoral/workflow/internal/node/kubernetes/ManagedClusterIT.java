@@ -117,8 +117,8 @@ class ManagedClusterIT {
     replicaCount = 2;
     Path request = backups.resolve("request");
     restoreRequest = request;
-    RestoreRequest.create(request, file, pods(2), false);
-    RestoreRequest.create(request, file, pods(2), false);
+    RestoreRequest.create(request, file, pods(2));
+    RestoreRequest.create(request, file, pods(2));
     stop(0);
     start(0); // The replaced cluster still has a quorum.
     stop(1, 2);
@@ -128,7 +128,7 @@ class ManagedClusterIT {
         .isInstanceOfSatisfying(
             RefusedException.class,
             e -> assertThat(e.code()).isEqualTo(RefusedException.Code.UNKNOWN_WORKFLOW));
-    assertThatThrownBy(() -> RestoreRequest.create(request, file, pods(2), false))
+    assertThatThrownBy(() -> RestoreRequest.create(request, file, pods(2)))
         .hasMessageContaining("requested before");
 
     scale(3);
@@ -147,15 +147,17 @@ class ManagedClusterIT {
   }
 
   @Test
-  void aRestoreRequestCanHoldTheWorkflows() throws IOException {
+  void aRestoreHoldsTheWorkflowsAndAnOlderRequestWithoutTheHoldIsRefused() throws IOException {
     install(1);
     String file = backUp(0);
     Path request = backups.resolve("request");
     restoreRequest = request;
-    RestoreRequest.create(request, file, pods(1), true);
-    assertThatThrownBy(() -> RestoreRequest.create(request, file, pods(1), false))
-        .hasMessageContaining("requested before");
+    RestoreRequest.create(request, file, pods(1));
     stop(0);
+    String held = Files.readString(request.resolve("request"));
+    Files.writeString(request.resolve("request"), held.replace("hold\n", ""));
+    assertThatThrownBy(() -> start(0)).hasMessageContaining("without the hold");
+    Files.writeString(request.resolve("request"), held);
     start(0);
     assertThat(client().recovery().status().allHeld()).isTrue();
     client().recovery().resumeExcept(List.of());
@@ -166,9 +168,9 @@ class ManagedClusterIT {
   void aMissingOrDamagedBackupIsRejectedBeforeAnyNodeRestores() throws IOException {
     Path request = backups.resolve("request");
     Files.writeString(backups.resolve("cut.backup"), "raftoral-backup");
-    assertThatThrownBy(() -> RestoreRequest.create(request, "typo", pods(3), false))
+    assertThatThrownBy(() -> RestoreRequest.create(request, "typo", pods(3)))
         .hasMessageContaining("the volume has [cut.backup]");
-    assertThatThrownBy(() -> RestoreRequest.create(request, "cut.backup", pods(3), false))
+    assertThatThrownBy(() -> RestoreRequest.create(request, "cut.backup", pods(3)))
         .hasMessageContaining("truncated");
     assertThat(request).doesNotExist();
   }
