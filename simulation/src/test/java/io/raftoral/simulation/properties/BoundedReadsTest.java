@@ -13,6 +13,7 @@ import io.raftoral.workflow.internal.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.internal.engine.state.model.Command;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.DeferredWork;
+import io.raftoral.workflow.internal.engine.state.store.EarlierRequests;
 import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Schedule;
 import java.lang.reflect.Proxy;
@@ -69,7 +70,7 @@ class BoundedReadsTest {
 
   /** No limit counts repeated starts or cancellations. */
   @ParameterizedTest
-  @CsvSource({"start, 13000, 1, 1000", "cancel, 13000, 1000, 601", "cancel, 10500, 1, 1000"})
+  @CsvSource({"start, 23000, 1, 10000", "cancel, 23000, 1008000, 601", "cancel, 10500, 1, 10000"})
   void aContinuationFindsTheRecentRequestsAmongAnyNumber(
       String kind, int count, long intervalMs, int carried) {
     state.apply(state.start("w"));
@@ -92,12 +93,12 @@ class BoundedReadsTest {
         });
 
     assertThat(recordsScannedBy(state.checkpoint("w", List.of(StateReplica.continued(false)))))
-        .isBetween(1_000, 12_000);
+        .isBetween(10_000, 12_000);
 
     RunInfo next = state.run("w");
     assertThat(
             IntStream.range(0, count)
-                .filter(i -> state.reader.request(next.slot(), next.run(), "r" + i) != null)
+                .filter(i -> EarlierRequests.find(state.reader, next, "r" + i) != null)
                 .toArray())
         .isEqualTo(IntStream.range(count - carried, count).toArray());
   }

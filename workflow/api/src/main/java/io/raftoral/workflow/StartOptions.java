@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param signal a signal delivered atomically with the start, whether or not the run already
  *     exists; null for none
  * @param requestId the deduplication ID, 1 to 256 bytes. Repeating a start with the same request ID
- *     returns the original run, even if it has ended, and does not deliver the signal again. If
- *     null, each call generates an ID, which is sufficient unless the caller may restart and repeat
- *     the call
+ *     returns the original run, even if it has ended, and does not deliver the signal again. A
+ *     start with another signal is refused. If null, each call generates an ID, which is sufficient
+ *     unless the caller may restart and repeat the call
  * @param headers named metadata attached to the run, such as a tenant or trace context; see {@link
  *     #withHeader}
  * @param delay how long the run waits before its code starts; see {@link #withDelay}

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * checker's state is the set of all states that explain the responses so far.
  *
  * <p>A request ID must be recognized within the documented window, and forgotten outside it. After
- * an ID reuse, it must be free for a different message, unless the latest run has taken it over.
+ * an ID reuse, it must be free for a different message, unless it is under seven days old.
  */
 final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Call, String> {
   static final String OK = "ok";
@@ -50,7 +50,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
   /** Awaits the handle of a start, or {@code handle(id)} if the run is 0. */
   record Await(long run) implements Call {}
 
-  /** More than ten minutes pass. */
+  /** Minutes pass, or else more than both the retention period and seven days. */
   record Pause(boolean exceedsRetention) implements Call {}
 
   /** Runs refer to each other by their index in {@link State#runs}. */
@@ -103,21 +103,29 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     }
   }
 
-  /** The last run that stores a request ID, and whether its successor would take the ID over. */
-  private record Holder(int run, boolean recent) {
+  /**
+   * The last run that knows a request ID, and whether its successor would take the ID over.
+   *
+   * @param receiver the run that still knows the ID after seven days
+   */
+  private record Holder(int run, int receiver, boolean recent) {
+    Holder(int receiver) {
+      this(receiver, receiver, true);
+    }
+
     Holder passedTo(int successor) {
-      return recent ? new Holder(successor, true) : this;
+      return recent ? new Holder(successor, receiver, true) : this;
     }
 
     Holder aged() {
-      return new Holder(run, false);
+      return new Holder(receiver, receiver, false);
     }
   }
 
   /** The holders differ if a later run may have received the message again, which renews its ID. */
   private record Receipt(Call call, int run, Holder certain, Holder possible) {
     Receipt passedTo(int successor, boolean mayBeRenewed) {
-      Holder renewed = mayBeRenewed ? new Holder(successor, true) : possible.passedTo(successor);
+      Holder renewed = mayBeRenewed ? new Holder(successor) : possible.passedTo(successor);
       return new Receipt(call, run, certain.passedTo(successor), renewed);
     }
 
@@ -195,7 +203,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
 
     private void accept(String requestId, Call call, String message) {
       if (!requestId.isEmpty()) {
-        Holder holder = new Holder(last(), true);
+        Holder holder = new Holder(last());
         receipts.addFirst(new Receipt(call, last(), holder, holder));
         receipts.sort(Comparator.comparing(each -> requestIdOf(each.call)));
       }
@@ -452,7 +460,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
         // A token ends with its run, also for a second response.
         allow("RUN_ENDED");
       }
-      if (call instanceof Start) {
+      if (call instanceof Start && call.equals(receipt.call)) {
         for (int i = receipt.run; i <= state.last(); i++) {
           if (state.runs.get(i).first == receiver.first) {
             allowStarted(i);
@@ -475,7 +483,9 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
           allow(index < 0 || state.delete(index) ? OK : "BAD_REQUEST");
         }
         case Pause pause -> {
-          state.receipts.replaceAll(Receipt::aged);
+          if (pause.exceedsRetention) {
+            state.receipts.replaceAll(Receipt::aged);
+          }
           for (int i = state.last(); i >= 0 && pause.exceedsRetention; i--) {
             state.runs.get(i).overdue = !state.delete(i) && !state.runs.get(i).isOpen();
           }

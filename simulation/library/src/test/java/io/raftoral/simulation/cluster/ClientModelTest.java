@@ -91,6 +91,12 @@ class ClientModelTest {
         .ofSize(10);
   }
 
+  private static List<Round> roundsOf(long seed) {
+    List<Round> rounds = new ArrayList<>();
+    JqwikSession.run(() -> rounds.addAll(rounds().generator(1).next(new Random(seed)).value()));
+    return rounds;
+  }
+
   private interface Driver {
     void run(long seed, List<Round> rounds) throws Exception;
   }
@@ -98,10 +104,8 @@ class ClientModelTest {
   private static void forEachHistory(Driver driver) {
     SoftAssertions all = new SoftAssertions();
     for (long seed : LongStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).toArray()) {
-      List<Round> rounds = new ArrayList<>();
-      JqwikSession.run(() -> rounds.addAll(rounds().generator(1).next(new Random(seed)).value()));
       try {
-        driver.run(seed, rounds);
+        driver.run(seed, roundsOf(seed));
       } catch (Exception | AssertionError failure) {
         all.fail("seed " + seed + ": " + failure, failure);
       }
@@ -112,6 +116,12 @@ class ClientModelTest {
   @Test
   void historiesOfASimulatedClusterAreLinearizable() {
     forEachHistory((seed, rounds) -> new Simulation(seed).run(rounds));
+  }
+
+  /** In this history, a restarted run answers an update that its source has received. */
+  @Test
+  void aRestartedRunRefusesAnotherUpdateWithAKnownRequestId() {
+    new Simulation(208230061).run(roundsOf(208230061));
   }
 
   @Test
@@ -162,22 +172,25 @@ class ClientModelTest {
   /** Random histories rarely get this far. The model must allow only these last responses. */
   @ParameterizedTest
   @CsvSource({
-    "start +a pause end start +b, ok",
-    "start +a pause end start cancel, ok",
-    "start +a pause end start update, xu",
+    "start +a pause end start +b, ID_IN_USE",
+    "start +a pause end start cancel, ID_IN_USE",
+    "start +a pause end start update, ID_IN_USE",
     "start +a pause end start +a end await, COMPLETED x",
-    "start +a end start pause +b, ID_IN_USE",
-    "start +a end start pause end start +b, ok",
+    "start +a end start week +b, ok",
+    "start +a end start pause end start +b, ID_IN_USE",
     "start +a pause restart +b, ID_IN_USE",
-    "start +a pause restart end start +b, ok|ID_IN_USE",
-    "start +a pause end start +b pause end start +a, ID_IN_USE",
-    "start +a pause end start +b pause end start +b +c end await, COMPLETED x+c",
-    "start transfer pause end start swapped, x1+",
+    "start +a pause restart end start +b, ID_IN_USE",
+    "start +a end start week +b pause end start +a, ID_IN_USE",
+    "start transfer pause end start swapped, ID_IN_USE",
     "start transfer swapped, ID_IN_USE",
-    "start +a pause continue pause restart pause continue pause +b, ok|ID_IN_USE",
-    "start +a pause restart continue +b, ID_IN_USE"
+    "start +a pause continue pause restart pause continue pause +b, ID_IN_USE",
+    "start +a pause restart continue +b, ID_IN_USE",
+    "start +a continue continue continue pause +a end await, COMPLETED x+a",
+    "start +a continue continue continue week +b, ok|ID_IN_USE",
+    "start +a startWithOther, ID_IN_USE",
+    "start +a end startWithOther, ID_IN_USE"
   })
-  void anIdReuseFreesOldRequestIdsForDifferentRequests(String script, String allowed) {
+  void aRequestIdIsTakenForSevenDays(String script, String allowed) {
     List<Call> calls = new ArrayList<>();
     for (String word : script.split(" ", -1)) {
       calls.add(callFor(word, "r" + calls.size()));
@@ -210,6 +223,8 @@ class ClientModelTest {
       case "end", "continue" -> new Signal(unusedId, word);
       case "restart" -> new Restart(unusedId, 0);
       case "pause" -> new Pause(false);
+      case "week" -> new Pause(true);
+      case "startWithOther" -> new Start("shared", IdReuse.IF_ENDED, "x", "+b");
       case "await" -> new Await(0);
       case "cancel" -> new Stop("shared", false);
       case "update" -> new Update("shared", "u");
@@ -272,7 +287,7 @@ class ClientModelTest {
 
     private void pause(boolean expires) {
       cluster.run(200);
-      cluster.skip(expires ? RETENTION.multipliedBy(2) : Duration.ofMinutes(15));
+      cluster.skip(expires ? Duration.ofDays(7) : Duration.ofMinutes(15));
       if (expires) {
         // A run that was kept for a later one is deleted in a second pass.
         cluster.skip(RETENTION);

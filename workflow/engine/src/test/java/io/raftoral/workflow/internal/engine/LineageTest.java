@@ -11,6 +11,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.internal.engine.state.store.EarlierRequests;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Schedule;
@@ -91,6 +92,11 @@ class LineageTest {
     cluster.settle();
   }
 
+  private void passAWeek() {
+    cluster.runtime.pass(EarlierRequests.RETENTION_MS + QUARTER_HOUR_MS);
+    cluster.settle();
+  }
+
   private void restartLeader() {
     cluster.crash(1);
     cluster.restart(1);
@@ -140,7 +146,7 @@ class LineageTest {
     send(start("", "a"));
     send(signal("1", "b"));
     send(signal("2", "c"));
-    pause();
+    passAWeek();
     send(signal("recent", "end"));
     send(start("", "x"));
     send(signal("1", "y"));
@@ -159,7 +165,7 @@ class LineageTest {
     for (String message : List.of("a", "b")) {
       send(start("", message));
       send(signal("1", message));
-      pause();
+      passAWeek();
       assertThat(finish()).isEqualTo(message + message);
     }
     send(start("", "c"));
@@ -173,7 +179,7 @@ class LineageTest {
   @ValueSource(ints = {32, 33})
   void aRequestIdIsRememberedThrough32Reuses(int reuses) {
     send(start("", "a"));
-    pause();
+    passAWeek();
     for (int i = 1; i <= reuses; i++) {
       signals("end");
       send(start("", "m" + i));
@@ -193,10 +199,13 @@ class LineageTest {
   }
 
   @Test
-  void aLoopMayUseARequestIdAgainAfterTwoContinuations() {
+  void aLoopMayUseARequestIdAgainOnlyAfterSevenDays() {
     send(start("", "a"));
     pause();
-    signals("continue", "continue");
+    signals("continue", "continue", "continue");
+    send(start("", "a"));
+    send(signal("a", "a"));
+    passAWeek();
     send(start("", "a"));
     assertThat(finish()).isEqualTo("aa");
   }

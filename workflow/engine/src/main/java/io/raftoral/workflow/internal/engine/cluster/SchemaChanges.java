@@ -7,6 +7,7 @@ import io.raftoral.workflow.internal.engine.state.model.Lineage;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.Rollouts;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import io.raftoral.workflow.internal.engine.state.store.EarlierRequests;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.payload.DecodingLoss;
 import io.raftoral.workflow.internal.payload.Payloads;
@@ -378,6 +379,7 @@ public final class SchemaChanges {
       return null;
     }
     RecordCodec.RequestRecord request = reader.request(run.slot(), run.run(), message.requestId());
+    request = request == null ? EarlierRequests.find(reader, run, message.requestId()) : request;
     long sentMs = request == null ? run.startedMs() : request.appliedMs();
     return parameterChange(
         message.name(), period -> period.version == version && period.since.timeMs() <= sentMs);

@@ -227,6 +227,19 @@ public final class Waits {
     // Read the status first: if the run has ended, no result can appear afterwards.
     RunStatus status = reader.status(info);
     StateReader.RequestState request = reader.request(info, update.requestId());
+    // A restarted run may still answer an update of its source.
+    if (request.known()
+        && request.result() == null
+        && !info.lineage().isRestart()
+        && reader.headOrNull(info.slot(), request.run()) == null) {
+      throw new RefusedException(
+          RefusedException.Code.RUN_ENDED,
+          "workflow \""
+              + update.workflowId()
+              + "\" has already received this update, but its result was deleted with run "
+              + request.run()
+              + "; query the workflow instead of repeating the update");
+    }
     if (request.result() == null
         && (isFinal(status) || LineageReader.isBeforeReuse(request.run(), info))) {
       throw RequestErrors.updateUnanswered(update.workflowId());

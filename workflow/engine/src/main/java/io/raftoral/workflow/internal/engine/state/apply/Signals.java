@@ -25,11 +25,13 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.internal.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.internal.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import io.raftoral.workflow.internal.engine.state.store.EarlierRequests;
 import io.raftoral.workflow.internal.engine.state.store.LineageReader;
 import io.raftoral.workflow.internal.engine.state.store.OpenRun;
 import io.raftoral.workflow.internal.engine.state.store.StateReader.RequestState;
 import io.raftoral.workflow.internal.engine.state.store.StateWriter;
 import io.raftoral.workflow.internal.wire.CompletionToken;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Result;
 import io.raftoral.workflow.internal.wire.WarningCodec;
@@ -51,11 +53,8 @@ import org.jspecify.annotations.Nullable;
  * its request IDs for as long as the run is retained. This replaces client sessions: there is
  * nothing to open, renew or lose.
  *
- * <p>A run also recognizes all requests of the runs in its {@link Lineage#requestWindow}. In
- * addition, the newest {@value #MAX_CARRIED_REQUESTS} requests of the last {@value
- * #REQUEST_CARRY_OVER_MS} ms are copied from run to run. A workflow that continues every few
- * milliseconds therefore neither forgets a request that is still being retried nor accumulates
- * requests forever.
+ * <p>A run also recognizes all requests of the runs in its {@link Lineage#requestWindow}, and the
+ * {@link EarlierRequests} of the last seven days.
  */
 public final class Signals {
   /**
@@ -64,8 +63,7 @@ public final class Signals {
   public static final int MAX_PENDING = 10_000;
 
   /**
-   * How long request IDs are copied from run to run, on the group's clock. Longer than any client
-   * retries.
+   * Before format 11, request IDs are copied from run to run for this long, on the group's clock.
    */
   static final long REQUEST_CARRY_OVER_MS = 600_000;
 
@@ -76,6 +74,9 @@ public final class Signals {
    * How many decisions about different steps a run keeps. Its code normally applies each at once.
    */
   private static final int MAX_STEP_DECISIONS = 100;
+
+  /** Begins the request IDs of messages between workflows, which are never repeated. */
+  private static final String WORKFLOW_REQUEST = "#run-";
 
   /** The kind of request that retries a step, whether its run is open or has failed. */
   static final String RETRY_STEP = "retry-step";
@@ -99,8 +100,8 @@ public final class Signals {
   }
 
   /**
-   * Like {@link #isKnownRequest}, but a run that reuses a workflow ID may give an old request ID to
-   * a different request, which cannot be a redelivery.
+   * Like {@link #isKnownRequest}, but a run that reuses a workflow ID may give a request ID that is
+   * no longer recent to a different request, which cannot be a redelivery.
    *
    * @param ignoresContent whether only the summaries are compared
    */
@@ -109,6 +110,9 @@ public final class Signals {
     RequestState earlier = writer.request(info, requestId);
     if (!LineageReader.isBeforeReuse(earlier.run(), info)) {
       return earlier.known();
+    }
+    if (EarlierRequests.find(writer, info, requestId) != null) {
+      return true;
     }
     // Before format 8, this run holds the record itself, so the ID is always taken.
     for (long run : Lineage.requestWindow(info)) {
@@ -204,8 +208,12 @@ public final class Signals {
     recentRequests.add(info, requestId, request.appliedMs());
   }
 
-  /** Copies the recent request IDs of a run to its successor. */
+  /** Lets a run's successor recognize its recent request IDs. */
   void copyRecentRequests(RunInfo from, RunInfo to) {
+    boolean isShared = writer.earlierRequests.isInFormat();
+    int limit = isShared ? EarlierRequests.MAX_PER_RUN : MAX_CARRIED_REQUESTS;
+    long sinceMs =
+        writer.clockMs() - (isShared ? EarlierRequests.RETENTION_MS : REQUEST_CARRY_OVER_MS);
     // A run can store any number of requests, so keep only the newest in memory.
     TreeSet<Map.Entry<String, RecordCodec.RequestRecord>> recent =
         new TreeSet<>(
@@ -214,17 +222,22 @@ public final class Signals {
                 .thenComparing(Map.Entry::getKey));
     recentRequests.forEach(
         from,
-        MAX_CARRIED_REQUESTS,
+        limit,
         (requestId, stored) -> {
           RecordCodec.RequestRecord request = stored.inheritedFrom(from.run());
-          if (request.appliedMs() >= writer.clockMs() - REQUEST_CARRY_OVER_MS) {
+          if (request.appliedMs() >= sinceMs
+              && !(isShared && requestId.startsWith(WORKFLOW_REQUEST))) {
             recent.add(Map.entry(requestId, request));
           }
-          if (recent.size() > MAX_CARRIED_REQUESTS) {
+          if (recent.size() > limit) {
             recent.removeLast();
           }
         });
-    recent.forEach(request -> put(to, request.getKey(), request.getValue()));
+    if (isShared) {
+      writer.earlierRequests.addAll(to, List.copyOf(recent.reversed()));
+    } else {
+      recent.forEach(request -> put(to, request.getKey(), request.getValue()));
+    }
   }
 
   void signal(Command.Signal s) {
@@ -274,6 +287,7 @@ public final class Signals {
         && lineage.isContinuation()
         && lineage.previous() != lineage.first()
         && writer.request(info.slot(), info.run(), s.requestId()) == null
+        && EarlierRequests.find(writer, info, s.requestId()) == null
         && LineageReader.isBeforeReuse(writer.request(info, s.requestId()).run(), info)) {
       writer.warnings.add(
           info,
@@ -305,6 +319,7 @@ public final class Signals {
     }
     unanswered.removeAll(answered);
     for (String requestId : unanswered) {
+      writer.earlierRequests.remove(run.workflowId(), requestId);
       writer.put(
           writer.keys.request(run.slot(), run.run(), requestId),
           RecordCodec.request(RecordCodec.RequestRecord.FREED));
@@ -337,7 +352,7 @@ public final class Signals {
       requestCancel(run, new String(message.value(), StandardCharsets.UTF_8));
       return;
     }
-    String requestId = "#run-" + sender.info.run() + "/" + position;
+    String requestId = WORKFLOW_REQUEST + sender.info.run() + "/" + position;
     writer.recordChangeAndWake(run);
     deliver(
         run,
@@ -382,6 +397,13 @@ public final class Signals {
   void recordAnswer(OpenRun run, Outcome.Answered answer) {
     RecordCodec.RequestRecord requestRecord =
         writer.request(run.info.slot(), run.info.run(), answer.requestId());
+    // A restarted run may answer an update that its source has received.
+    RequestFingerprint fingerprint =
+        requestRecord != null
+            ? requestRecord.fingerprint()
+            : writer.meta.format() >= Format.ELEVENTH
+                ? writer.request(run.info, answer.requestId()).fingerprint()
+                : RequestFingerprint.UNKNOWN;
     put(
         run.info,
         answer.requestId(),
@@ -390,7 +412,7 @@ public final class Signals {
             RecordCodec.RequestRecord.THIS_RUN,
             answer.result(),
             requestRecord == null ? null : requestRecord.audit(),
-            requestRecord == null ? RequestFingerprint.UNKNOWN : requestRecord.fingerprint()));
+            fingerprint));
     writer.events.add(new Applied.UpdateAnswered(run.info, answer.requestId(), answer.result()));
   }
 

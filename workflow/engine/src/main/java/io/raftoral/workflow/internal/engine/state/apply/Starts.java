@@ -28,6 +28,7 @@ import io.raftoral.workflow.internal.engine.state.store.StateReader.RequestState
 import io.raftoral.workflow.internal.engine.state.store.StateWriter;
 import io.raftoral.workflow.internal.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Result;
 import io.raftoral.workflow.internal.wire.WarningCodec;
 import java.util.List;
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * restarts.
  */
 final class Starts {
+  private static final RequestFingerprint START = RequestFingerprint.of("start");
+
   private final StateWriter writer;
   private final Signals signals;
   private final QueueState queues;
@@ -124,26 +127,35 @@ final class Starts {
               start.input(),
               0);
     }
-    // An update is checked again: a reused request ID must not return another update's result.
-    if (!command.signal().isEmpty()
-        && run.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
-      if (command.update()) {
-        RequestFingerprint fingerprint =
-            RequestFingerprint.of(true, command.signal(), command.value());
-        writer.events.add(
-            new Applied.RequestHandled(
-                start.workflowId(),
-                command.requestId(),
-                signals.classifyMessage(
-                    newest, command.requestId(), command.signal(), command.value(), fingerprint)));
-      } else {
-        warnIfSignalDiffers(command, newest);
-      }
+    if (run.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
+      checkRepeatedMessage(command, newest);
     }
     writer.events.add(new Applied.Started(run, false, writer.entryTerm));
   }
 
-  /** A refusal would break callers that build the value again for each delivery (decision 0014). */
+  /** Refuses a start whose request ID is known with another message, or with none. */
+  private void checkRepeatedMessage(Command.StartWithOptions command, RunInfo newest) {
+    boolean isStrict = writer.meta.format() >= Format.ELEVENTH;
+    String id = command.requestId();
+    Applied.RequestStatus status = null;
+    if (command.signal().isEmpty()) {
+      if (isStrict
+          && signals.classifyDuplicate(newest, id, START) == Applied.RequestStatus.REUSED) {
+        status = Applied.RequestStatus.REUSED;
+      }
+    } else if (isStrict || command.update()) {
+      RequestFingerprint fingerprint =
+          RequestFingerprint.of(command.update(), command.signal(), command.value());
+      status = signals.classifyMessage(newest, id, command.signal(), command.value(), fingerprint);
+    } else {
+      warnIfSignalDiffers(command, newest);
+    }
+    if (status != null) {
+      writer.events.add(new Applied.RequestHandled(newest.workflowId(), id, status));
+    }
+  }
+
+  /** Before format 11, such a start is acknowledged. */
   private void warnIfSignalDiffers(Command.StartWithOptions command, RunInfo run) {
     RequestFingerprint fingerprint =
         RequestFingerprint.of(false, command.signal(), command.value());
@@ -234,7 +246,7 @@ final class Starts {
         && !(command.queue() != null && command.reuse() == IdReuse.NEVER)) {
       // A retried start in a queue needs no record unless the ID may be reused: the workflow ID
       // finds the run.
-      signals.recordRequest(info, command.requestId(), null, RequestFingerprint.of("start"));
+      signals.recordRequest(info, command.requestId(), null, START);
     }
   }
 
@@ -253,6 +265,9 @@ final class Starts {
               + child.workflowId()
               + "\" was not started, because its ID is in use; give each child its own ID, or call child(id, type) for an existing one");
     } else if (runWithSameId == null || writer.openRun(runWithSameId) == null) {
+      if (runWithSameId != null) {
+        writer.earlierRequests.clear(child.workflowId());
+      }
       RunInfo.Origin origin =
           new RunInfo.Origin(
               writer.deadlineMs(child.timeoutMs(), 0),

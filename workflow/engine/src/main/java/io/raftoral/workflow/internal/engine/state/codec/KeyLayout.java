@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * group:8 slot:2 'I' workflow id                               the run's number:8
  * group:8 slot:2 'E' ended:8 run:8                             empty: index of runs that finished before format 5
  * group:8 slot:2 'O' run:8                                     empty: index of open runs that are awake
+ * group:8 slot:2 'Q' length:2 workflow id 0                    first:8 next:8: the numbers of its earlier requests
+ * group:8 slot:2 'Q' length:2 workflow id 1 number:8           applied:8 request id
+ * group:8 slot:2 'Q' length:2 workflow id 2 request id         RequestRecord, of an earlier run
  * group:8 slot:2 'R' run:8 0                                   RunInfo
  * group:8 slot:2 'R' run:8 1                                   RunHead, excluding later plain steps
  * group:8 slot:2 'R' run:8 2 variable's name                   VariableRef
@@ -94,6 +97,7 @@ public final class KeyLayout {
   private static final byte QUEUE = 'Q';
   private static final byte QUEUE_CONTENTS = 'S';
   private static final byte OPEN = 'O';
+  private static final byte EARLIER_REQUESTS = 'Q';
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
   private static final byte TRIGGERS = 'T';
@@ -400,6 +404,32 @@ public final class KeyLayout {
   public byte[] id(String workflowId) {
     byte[] id = bytes(workflowId);
     return slotKey(slot(workflowId), ID, id.length).put(id).array();
+  }
+
+  public byte[] earlierRequestNumbers(String workflowId) {
+    return earlierRequestKey(workflowId, 0, 0).array();
+  }
+
+  public byte[] earlierRequest(String workflowId, long number) {
+    return earlierRequestKey(workflowId, 1, Long.BYTES).putLong(number).array();
+  }
+
+  public byte[] earlierRequest(String workflowId, String requestId) {
+    byte[] id = bytes(requestId);
+    return earlierRequestKey(workflowId, 2, id.length).put(id).array();
+  }
+
+  public Range earlierRequests(String workflowId) {
+    return new Range(
+        earlierRequestNumbers(workflowId), earlierRequestKey(workflowId, 3, 0).array());
+  }
+
+  private ByteBuffer earlierRequestKey(String workflowId, int part, int extraBytes) {
+    byte[] id = bytes(workflowId);
+    return slotKey(slot(workflowId), EARLIER_REQUESTS, Short.BYTES + id.length + 1 + extraBytes)
+        .putShort((short) id.length)
+        .put(id)
+        .put((byte) part);
   }
 
   /** Returns the range of a slot's workflow IDs. */

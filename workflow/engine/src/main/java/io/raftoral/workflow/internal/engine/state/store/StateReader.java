@@ -117,6 +117,11 @@ public sealed class StateReader permits StateWriter {
     return stored == null ? GroupMetadata.EMPTY : RecordCodec.meta(stored);
   }
 
+  /** The group's clock, as of the last applied command. */
+  public long clockMs() {
+    return storedMeta().clockMs();
+  }
+
   /** Returns what the last restore has recorded; the default instance if there was none. */
   public RecoveryState recovery() {
     byte[] stored = get(keys.recovery());
@@ -709,22 +714,34 @@ public sealed class StateReader permits StateWriter {
     }
   }
 
-  /** Looks up a request in a run's {@linkplain Lineage#requestWindow window}. */
+  /**
+   * Looks up a request in a run's {@linkplain Lineage#requestWindow window}, and among the {@link
+   * EarlierRequests}. The newest run that knows the ID decides.
+   */
   public RequestState request(RunInfo info, String requestId) {
+    RecordCodec.RequestRecord earlier = EarlierRequests.find(this, info, requestId);
     for (long run : Lineage.requestWindow(info)) {
-      RecordCodec.RequestRecord found = request(info.slot(), run, requestId);
+      RecordCodec.RequestRecord found =
+          earlier != null && run <= earlier.run() ? null : request(info.slot(), run, requestId);
       if (RecordCodec.RequestRecord.FREED.equals(found)) {
         break;
       }
       if (found != null) {
-        long receiver = found.run() == RecordCodec.RequestRecord.THIS_RUN ? run : found.run();
-        if (receiver != run) {
-          found = Objects.requireNonNullElse(request(info.slot(), receiver, requestId), found);
-        }
-        return new RequestState(receiver, found.answer(), found.fingerprint());
+        return found.run() == RecordCodec.RequestRecord.THIS_RUN
+            ? new RequestState(run, found.answer(), found.fingerprint())
+            : resolve(info.slot(), requestId, found);
       }
     }
-    return new RequestState(RunInfo.Origin.NO_RUN, null, RequestFingerprint.UNKNOWN);
+    return earlier == null
+        ? new RequestState(RunInfo.Origin.NO_RUN, null, RequestFingerprint.UNKNOWN)
+        : resolve(info.slot(), requestId, earlier);
+  }
+
+  /** Follows a copy to the run that received the request, unless that run is deleted. */
+  private RequestState resolve(int slot, String requestId, RecordCodec.RequestRecord copy) {
+    RecordCodec.RequestRecord found =
+        Objects.requireNonNullElse(request(slot, copy.run(), requestId), copy);
+    return new RequestState(copy.run(), found.answer(), found.fingerprint());
   }
 
   /** Returns the newest {@code limit} recorded operator actions on a run, oldest first. */

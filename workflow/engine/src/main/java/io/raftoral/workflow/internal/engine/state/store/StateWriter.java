@@ -75,6 +75,7 @@ public final class StateWriter extends StateReader {
   public final ExporterTable exporters;
   public final WarningTable warnings = new WarningTable(this);
   public final DeferredWork deferred = new DeferredWork(this);
+  public final EarlierRequests earlierRequests = new EarlierRequests(this);
 
   private final IdFilter ids;
 
@@ -91,8 +92,8 @@ public final class StateWriter extends StateReader {
   private final List<RecordBuffer> unflushed = new ArrayList<>();
 
   /**
-   * The ranges that the batch has deleted, from start key to end key. They do not overlap and are
-   * not written to again.
+   * The ranges that the batch has deleted, from start key to end key. Different ranges do not
+   * overlap, and {@link #written} takes precedence over them.
    */
   private final NavigableMap<byte[], byte[]> deletedRanges = new TreeMap<>(Arrays::compareUnsigned);
 
@@ -264,7 +265,7 @@ public final class StateWriter extends StateReader {
   }
 
   /** Ensures that a run is read when it expires, instead of being deleted by its manifest. */
-  private void requireLookup(int slot, long number) {
+  void requireLookup(int slot, long number) {
     OpenRun run = openRun(slot, number);
     if (run == null) {
       expiry.dropManifest(slot, number);
@@ -348,7 +349,7 @@ public final class StateWriter extends StateReader {
    * @param hasPendingWrites whether the open batch may hold keys of the range that a scan does not
    *     see
    */
-  private void deleteRange(KeyLayout.Range range, boolean hasPendingWrites) {
+  void deleteRange(KeyLayout.Range range, boolean hasPendingWrites) {
     List<byte[]> rangeKeys = hasPendingWrites ? null : keysIfSmall(range);
     if (rangeKeys != null) {
       rangeKeys.forEach(this::delete);
@@ -413,7 +414,7 @@ public final class StateWriter extends StateReader {
     }
   }
 
-  /** The group's clock. */
+  @Override
   public long clockMs() {
     return meta.clockMs();
   }
@@ -827,6 +828,7 @@ public final class StateWriter extends StateReader {
       }
       if (newest) {
         deleteId(info.workflowId());
+        earlierRequests.clear(info.workflowId());
       }
       removed.add(ref.run());
       // If this batch changed the run, it may have pending writes that a scan does not see.

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.internal.engine.state.codec.KeyLayout;
@@ -15,12 +16,15 @@ import io.raftoral.workflow.internal.engine.state.model.Applied.RequestStatus;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Command;
 import io.raftoral.workflow.internal.engine.state.model.Epoch;
+import io.raftoral.workflow.internal.engine.state.model.ExpiryPartition;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import io.raftoral.workflow.internal.engine.state.store.EarlierRequests;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -223,6 +227,84 @@ class RequestsTest {
     assertThat(reader.request(run(), "r" + Signals.MAX_CARRIED_REQUESTS).known()).isTrue();
     assertThat(reader.request(run(), "r1").known()).isTrue();
     assertThat(reader.request(run(), "r0").known()).as("one more than the limit").isFalse();
+  }
+
+  private void startInNewestFormat() {
+    apply(new Command.RaiseFormat(nowMs, Format.NEWEST, "id"));
+    apply(start("1"));
+  }
+
+  private void continueTimes(int count) {
+    for (int i = 0; i < count; i++) {
+      apply(continueAsNew(run(), "1"));
+    }
+  }
+
+  private void remove(RunInfo run) {
+    List<Command.RunRef> runs = List.of(new Command.RunRef(run.run(), run.slot()));
+    apply(new Command.RemoveFinished(nowMs, Long.MAX_VALUE, true, runs, List.of()));
+  }
+
+  /** A start that finds its run leaves only its request ID there. */
+  private Command repeatedStart(String requestId) {
+    return new Command.StartWithOptions(
+        start("1"), requestId, IdReuse.IF_ENDED, "", new byte[0], false, null);
+  }
+
+  private int earlierRequestKeys() {
+    int[] count = {0};
+    reader.forEach(keys.earlierRequests(ID), (_, _) -> count[0]++);
+    return count[0];
+  }
+
+  @Test
+  void aRequestIdOutlivesItsRunForSevenDays() {
+    startInNewestFormat();
+    RunInfo first = run();
+    apply(repeatedStart("a"));
+    continueTimes(3);
+    remove(first);
+    nowMs += EarlierRequests.RETENTION_MS;
+    continueTimes(3);
+    assertThat(requestStatus(apply(signal("a")))).isEqualTo(RequestStatus.REUSED);
+
+    nowMs++;
+    assertThat(requestStatus(apply(signal("a")))).isEqualTo(RequestStatus.ACCEPTED);
+    continueTimes(1);
+    assertThat(earlierRequestKeys()).as("the expired request is evicted").isEqualTo(3);
+    assertThat(EarlierRequests.find(reader, run(), "a")).isNotNull();
+  }
+
+  @Test
+  void aWorkflowRemembersALimitedNumberOfRequestIds() {
+    startInNewestFormat();
+    apply(repeatedStart("oldest"));
+    for (int sent = 0; sent < EarlierRequests.MAX_PER_WORKFLOW; ) {
+      continueTimes(1);
+      nowMs++;
+      Command[] many = new Command[EarlierRequests.MAX_PER_RUN];
+      for (int i = 0; i < many.length; i++) {
+        many[i] = repeatedStart("r" + sent++);
+      }
+      apply(many);
+    }
+    assertThat(reader.request(run(), "oldest").known()).isTrue();
+    continueTimes(2);
+    assertThat(reader.request(run(), "oldest").known()).isFalse();
+    assertThat(reader.request(run(), "r0").known()).isTrue();
+    assertThat(earlierRequestKeys()).isEqualTo(2 * EarlierRequests.MAX_PER_WORKFLOW + 1);
+  }
+
+  @Test
+  void theNewestRunExpiresWithTheRequestIdsOfEarlierOnes() {
+    startInNewestFormat();
+    apply(repeatedStart("a"));
+    continueTimes(2);
+    apply(outcome(run(), new Outcome.Ended(RunStatus.COMPLETED, new Result.Value(json("1")))));
+    ExpiryPartition completed = new ExpiryPartition("type", RunStatus.COMPLETED);
+    apply(new Command.ExpireFinished(nowMs, completed, Long.MAX_VALUE, 10, 10));
+    assertThat(reader.info(ID)).isNull();
+    assertThat(earlierRequestKeys()).isZero();
   }
 
   @Test
