@@ -120,7 +120,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} schedules of {{ $labels.cluster }} have missed due times or are held up by a run"
-          action: "raftoral schedule list names the times or the run. Repair its failing step, or else cancel a stuck run, and use schedule backfill. To dismiss the warning, pause and resume the schedule."
+          action: "raftoral schedule list names the times or the run. Repair its failing step, or else cancel a stuck run. Use schedule backfill for skipped times. To dismiss the warning, pause and resume the schedule."
 
       - alert: RaftoralQueueStands
         expr: max by (cluster, queue) (raftoral_queue_waiting) > 0 unless max by (cluster, queue) (increase(raftoral_queue_begun_total[15m])) > 0

@@ -17,6 +17,7 @@ export type Change = 'pause' | 'resume' | 'trigger' | 'backfill' | 'delete';
 
 /** The labels of the overlap policies. */
 export const OVERLAPS: Record<Overlap, string> = {
+  WAIT: 'The run starts later. Missed times share one run, unless the workflow reads its due time.',
   SKIP: 'The new run is skipped.',
   ALLOW: 'The new run starts concurrently.',
   BUFFER_ONE: 'At most one run is buffered, and starts when the previous run finishes.',
@@ -158,7 +159,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
   const [startAt, setStartAt] = useState(schedule?.startAt ?? '');
   const [endAt, setEndAt] = useState(schedule?.endAt ?? '');
   const [planned, setPlanned] = useState<{ body: string; upcoming: string[] } | null>(null);
-  const [overlap, setOverlap] = useState<Overlap>(schedule?.overlap ?? 'SKIP');
+  const [overlap, setOverlap] = useState<Overlap>(schedule?.overlap ?? 'WAIT');
   /** Keep the schedule's input unless the workflow type changes. */
   const given = (name: string): string | undefined => (schedule?.type === name ? schedule.input?.text : undefined);
   const begin = (name: string): Edited => {

@@ -100,7 +100,8 @@ final class CreateScheduleCommand implements Callable<Integer> {
       paramLabel = "POLICY",
       converter = OverlapArgument.class,
       description = {
-        "Overlap policy, applied when the previous run is still open (default: skip):",
+        "Overlap policy, applied when the previous run is still open (default: wait):",
+        "wait             start the run later; missed occurrences share one unless the workflow reads dueTime()",
         "skip             skip this occurrence",
         "allow            start a concurrent run",
         "buffer-one       buffer at most one occurrence, and start it when the previous run finishes",
@@ -114,7 +115,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
       names = "--catch-up",
       paramLabel = "TIME",
       description =
-          "Catch-up window: occurrences missed during an outage still run if they are at most this late (default: 1h).")
+          "Catch-up window: occurrences missed during an outage still run if they are at most this late (default: unlimited).")
   private Duration catchUp = ScheduleOptions.DEFAULT.catchUp();
 
   @Option(

@@ -6,8 +6,10 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.ScheduleDescription;
+import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduledRun;
 import io.raftoral.workflow.internal.base.Durations;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -110,7 +112,10 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     }
     details.add("when", ScheduleRows.timing(schedule.timing(), schedule.options()));
     details.add("overlap", ScheduleRows.overlap(schedule.options().overlap()));
-    details.add("catch-up", Durations.text(schedule.options().catchUp()));
+    Duration catchUp = schedule.options().catchUp();
+    details.add(
+        "catch-up",
+        catchUp.equals(ScheduleOptions.UNLIMITED) ? "unlimited" : Durations.text(catchUp));
     if (schedule.options().runTimeout() != null) {
       details.add("timeout", Durations.text(schedule.options().runTimeout()));
     }

@@ -207,9 +207,7 @@ interface WorkflowsPage {
   default void schedule(RaftoralClient client, String input, Instant monday, Instant friday) {
     Schedules schedules = client.schedules();
     ScheduleOptions options =
-        ScheduleOptions.DEFAULT
-            .withRunTimeout(Duration.ofHours(4))
-            .withCatchUp(Duration.ofHours(12));
+        ScheduleOptions.DEFAULT.withRunTimeout(Duration.ofHours(4));
     schedules.put(
         "report",
         ScheduleTiming.cron("0 6 * * MON-FRI", ZoneId.of("Europe/Paris")),
@@ -221,7 +219,7 @@ interface WorkflowsPage {
         ScheduleTiming.every(Duration.ofHours(6)),
         Cleanup::run,
         36,
-        options.withOverlap(OverlapPolicy.BUFFER_ONE));
+        options.withOverlap(OverlapPolicy.SKIP));
     schedules.backfill("report", monday, friday);
     Instant start = Instant.parse("2027-01-04T09:00:00Z");
     schedules.put(

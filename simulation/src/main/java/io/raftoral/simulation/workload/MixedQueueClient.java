@@ -111,7 +111,7 @@ final class MixedQueueClient implements QueueWorkload {
 
   private static Schedule drawSchedule(SimRandom random) {
     OverlapPolicy overlap =
-        random.chance(0.4) ? OverlapPolicy.ALLOW : random.pick(OverlapPolicy.values());
+        random.chance(0.4) ? OverlapPolicy.ALLOW : ScheduleModel.randomPolicy(random);
     // No due time falls outside the catch-up window.
     long catchUpMs = Duration.ofHours(1).toMillis();
     return new Schedule(

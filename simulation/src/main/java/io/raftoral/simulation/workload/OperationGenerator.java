@@ -3,7 +3,6 @@ package io.raftoral.simulation.workload;
 import io.raftoral.simulation.workload.OperatedWorkflow.Action;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.workflow.IdReuse;
-import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.ScheduleTiming;
@@ -243,7 +242,7 @@ final class OperationGenerator {
             // The input of a schedule is never offloaded.
             values.isEncrypted() ? padded(input) : json(input),
             timing,
-            random.pick(OverlapPolicy.values()),
+            ScheduleModel.randomPolicy(random),
             random.pick(500L, 10_000L),
             Map.of(),
             0,

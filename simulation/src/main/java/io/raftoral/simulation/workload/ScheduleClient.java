@@ -87,7 +87,7 @@ final class ScheduleClient {
             Program.TYPE,
             ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8),
             ScheduleTiming.every(Duration.ofMillis(periodMs)),
-            random.pick(OverlapPolicy.values()),
+            ScheduleModel.randomPolicy(random),
             random.pick(5_000L, 15_000L),
             Map.of(),
             0,

@@ -6,7 +6,10 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Report;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.workflow.OverlapPolicy;
 import java.time.Instant;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -19,6 +22,12 @@ import org.jspecify.annotations.Nullable;
  * catch-up window.
  */
 final class ScheduleModel {
+  /** Picks a policy under which every due time is started, skipped or buffered. */
+  static OverlapPolicy randomPolicy(SimRandom random) {
+    return random.pick(
+        EnumSet.complementOf(EnumSet.of(OverlapPolicy.WAIT)).toArray(OverlapPolicy[]::new));
+  }
+
   /** The time of an event that never occurs. */
   static final long NEVER = Long.MAX_VALUE;
 

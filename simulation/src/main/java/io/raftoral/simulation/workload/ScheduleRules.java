@@ -178,6 +178,7 @@ final class ScheduleRules {
                     && now.waiting()
                         .equals(old.waiting().isEmpty() ? List.of(due.dueMs()) : old.waiting());
             case BUFFER_ALL -> !started && now.waiting().size() == old.waiting().size() + 1;
+            case WAIT -> !started && !now.waiting().isEmpty() && now.skipped() == old.skipped();
             case CANCEL_OTHER ->
                 (startedEarly
                     || !other.isOpen()

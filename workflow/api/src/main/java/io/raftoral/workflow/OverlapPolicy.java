@@ -16,5 +16,11 @@ public enum OverlapPolicy {
   /** Cancels the previous run and starts the next one after it ends. */
   CANCEL_OTHER,
   /** Terminates the previous run and starts the next one immediately. */
-  TERMINATE_OTHER
+  TERMINATE_OTHER,
+  /**
+   * The default: delays the run until the previous one has ended and its queue accepts it. A
+   * workflow that calls {@link Workflow#dueTime} gets a run for each due time, in order. Any other
+   * gets one run for all the times that it has missed.
+   */
+  WAIT
 }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param overlap what to do at a due time if the previous run is still open
  * @param catchUp the catch-up window: how late a run may start if no majority of nodes was
- *     available at its due time. Times missed by more than this are skipped
+ *     available at its due time. Times missed by more than this are skipped. The default is {@link
+ *     #UNLIMITED}
  * @param headers the headers of each run, by name; see {@link StartOptions#withHeader}
  * @param queue the queue in which each run waits for a permit, or null for none
  * @param runTimeout the {@linkplain #withRunTimeout timeout} of each run, or null for none
@@ -31,12 +32,15 @@ public record ScheduleOptions(
   private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
 
   /**
-   * The default options: skip due times while the previous run is open, with a catch-up window of
-   * one hour.
+   * The catch-up window that skips no due time. Unless the workflow calls {@link Workflow#dueTime}
+   * or the policy is {@code BUFFER_ALL}, times that were missed by over an hour share one run.
    */
+  public static final Duration UNLIMITED = Duration.ofDays(1_234_567);
+
+  /** The default options, which drop no due time: {@code WAIT}, and an unlimited catch-up. */
   public static final ScheduleOptions DEFAULT =
       new ScheduleOptions(
-          OverlapPolicy.SKIP, Duration.ofHours(1), Map.of(), null, null, null, null);
+          OverlapPolicy.WAIT, UNLIMITED, Map.of(), null, null, null, null);
 
   /**
    * Validates that {@code catchUp} is at least one second, and the other options as their {@code
@@ -97,8 +101,8 @@ public record ScheduleOptions(
 
   /**
    * Returns a copy that has no due times before the given time. An {@linkplain ScheduleTiming.Every
-   * interval} counts from it. If a new start has passed by no more than the catch-up window, as
-   * {@code Instant.now()} has, the due times since then still start runs.
+   * interval} counts from it. If a new start has passed by no more than an hour or a limited
+   * catch-up window, as {@code Instant.now()} has, the due times since then still start runs.
    *
    * @param changed the start, inclusive and truncated to milliseconds, or null for none
    * @throws ConfigurationException unless it is in the years 1970 to 9999
@@ -128,8 +132,8 @@ public record ScheduleOptions(
 
   /**
    * Returns a copy that makes each run wait in a queue for a permit. A queued run counts as open
-   * for the overlap policy. A due time is skipped if the queue is full, is draining or has been
-   * deleted.
+   * for the overlap policy. If the queue is full, is draining or has been deleted, {@code WAIT}
+   * delays the run, and other policies skip it.
    *
    * @throws RefusedException from the call that uses these options, with code {@code
    *     UNKNOWN_WORKFLOW} if the queue does not exist

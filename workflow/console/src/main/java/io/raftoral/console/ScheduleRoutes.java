@@ -174,7 +174,9 @@ final class ScheduleRoutes {
     }
     if (request.catchUpMs() != null) {
       options = options.withCatchUp(Duration.ofMillis(request.catchUpMs()));
-      shell.option("catch-up", request.catchUpMs() + "ms");
+      if (!options.catchUp().equals(ScheduleOptions.UNLIMITED)) {
+        shell.option("catch-up", request.catchUpMs() + "ms");
+      }
     }
     if (request.runTimeoutMs() != null) {
       options = options.withRunTimeout(Duration.ofMillis(request.runTimeoutMs()));

@@ -2389,15 +2389,15 @@ components:
         startAt: {type: string, format: date-time, description: "There are no due times before this time, and `everyMs` counts from it"}
         endAt: {type: string, format: date-time, description: "There are no due times from this time on"}
         overlap: {$ref: "#/components/schemas/Overlap"}
-        catchUpMs: {type: integer, format: int64, minimum: 1000, default: 3600000}
+        catchUpMs: {type: integer, format: int64, minimum: 1000, default: 106666588800000, description: The default means that the catch-up window is unlimited.}
         runTimeoutMs: {type: integer, format: int64, minimum: 1, description: "The timeout of each run"}
         headers: {type: object, additionalProperties: {type: string}, description: "Headers for each started run"}
         queue: {$ref: "#/components/schemas/QueueEntry"}
 
     Overlap:
       type: string
-      enum: [SKIP, ALLOW, BUFFER_ONE, BUFFER_ALL, CANCEL_OTHER, TERMINATE_OTHER]
-      default: SKIP
+      enum: [WAIT, SKIP, ALLOW, BUFFER_ONE, BUFFER_ALL, CANCEL_OTHER, TERMINATE_OTHER]
+      default: WAIT
 
     Schedule:
       type: object

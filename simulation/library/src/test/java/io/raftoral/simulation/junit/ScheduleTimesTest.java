@@ -31,7 +31,7 @@ class ScheduleTimesTest {
   private static final ScheduleTiming MINUTELY = ScheduleTiming.every(Duration.ofMinutes(1));
   private static final ScheduleTiming DAILY = ScheduleTiming.every(Duration.ofDays(1));
   private static final ScheduleOptions QUEUED =
-      ScheduleOptions.DEFAULT.withQueue(QueueEntry.in("q"));
+      ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.SKIP).withQueue(QueueEntry.in("q"));
 
   /** Runs for the number of seconds in its input. */
   private static final WorkflowType<Integer, Integer> JOB =

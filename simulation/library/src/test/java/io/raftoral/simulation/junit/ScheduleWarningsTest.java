@@ -35,7 +35,7 @@ class ScheduleWarningsTest {
       assertThat(schedules.warnings().get("unlimited"))
           .singleElement()
           .asString()
-          .contains("71 due times", schedules.describe("unlimited").lastWorkflowId());
+          .contains("backlog of 1 due time", schedules.describe("unlimited").lastWorkflowId());
       assertThat(schedules.describe("limited").options()).isEqualTo(limited);
       assertThat(schedules.describe("limited").started()).isEqualTo(72);
       assertThat(schedules.describe("limited").ended())

@@ -5,6 +5,7 @@ import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import java.security.MessageDigest;
@@ -49,6 +50,15 @@ public record Schedule(
     ScheduleWindow window) {
   /** The placeholder for an absent time. */
   public static final long NEVER = -1;
+
+  /** The {@link #catchUpMs} that skips no time. Format 11 stores it as a flag. */
+  public static final long UNLIMITED_MS = ScheduleOptions.UNLIMITED.toMillis();
+
+  /** What older releases see instead of an unlimited catch-up window. */
+  public static final long FALLBACK_CATCH_UP_MS = Duration.ofHours(1).toMillis();
+
+  /** The maximum number of due times that a schedule buffers while its previous run is open. */
+  public static final int MAX_BUFFERED = 1_000;
 
   private static final String REVISION_SEPARATOR = "-";
 
@@ -445,6 +455,16 @@ public record Schedule(
         window);
   }
 
+  /** Returns the schedule as format 10 can store it. */
+  public Schedule withFallbackOptions() {
+    return decode(encode().toBuilder().clearOverlapWaits().clearUnlimitedCatchUp().build());
+  }
+
+  /** Whether further due times stay behind {@code nextMs}, which is then the backlog's cursor. */
+  public boolean hasFullBacklog() {
+    return overlap == OverlapPolicy.WAIT && progress.waiting.size() >= MAX_BUFFERED;
+  }
+
   /** Returns a copy without the input, which keeps listings small. */
   public Schedule withoutInput() {
     return withInput(new byte[0]);
@@ -573,7 +593,9 @@ public record Schedule(
             .setType(type)
             .setInput(UnsafeByteOperations.unsafeWrap(input))
             .setOverlap(overlap(overlap))
-            .setCatchUpMs(catchUpMs)
+            .setOverlapWaits(overlap == OverlapPolicy.WAIT)
+            .setCatchUpMs(catchUpMs == UNLIMITED_MS ? FALLBACK_CATCH_UP_MS : catchUpMs)
+            .setUnlimitedCatchUp(catchUpMs == UNLIMITED_MS)
             .setRunTimeoutMs(runTimeoutMs)
             .setCreatedMs(createdMs)
             .setPaused(progress.paused)
@@ -624,8 +646,8 @@ public record Schedule(
         in.getType(),
         in.getInput().toByteArray(),
         timing(in),
-        overlap(in.getOverlap()),
-        in.getCatchUpMs(),
+        in.getOverlapWaits() ? OverlapPolicy.WAIT : overlap(in.getOverlap()),
+        in.getUnlimitedCatchUp() ? UNLIMITED_MS : in.getCatchUpMs(),
         WireCodec.decode(in.getHeadersList()),
         in.getCreatedMs(),
         new Progress(
@@ -657,7 +679,7 @@ public record Schedule(
 
   private static WorkflowProto.Overlap overlap(OverlapPolicy policy) {
     return switch (policy) {
-      case SKIP -> WorkflowProto.Overlap.OVERLAP_SKIP;
+      case SKIP, WAIT -> WorkflowProto.Overlap.OVERLAP_SKIP;
       case ALLOW -> WorkflowProto.Overlap.OVERLAP_ALLOW;
       case BUFFER_ONE -> WorkflowProto.Overlap.OVERLAP_BUFFER_ONE;
       case BUFFER_ALL -> WorkflowProto.Overlap.OVERLAP_BUFFER_ALL;

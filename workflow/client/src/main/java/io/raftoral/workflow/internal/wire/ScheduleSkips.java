@@ -83,7 +83,8 @@ public record ScheduleSkips(
   public static boolean isStalled(Schedule schedule) {
     Schedule.Progress progress = schedule.progress();
     long sinceMs = Math.max(progress.lastMs(), progress.started() == 0 ? schedule.createdMs() : 0);
-    return progress.skips().blocked > 0 && progress.passedMs() - sinceMs >= MIN_STALL_MS;
+    return progress.skips().blocked > 0 
+        && (progress.passedMs() - sinceMs >= MIN_STALL_MS || schedule.hasFullBacklog());
   }
 
   /** Returns the schedule's warnings, without looking at its last run. */
@@ -108,7 +109,15 @@ public record ScheduleSkips(
               + " backfill the schedule, and consider a longer window");
     }
     droppedWarning(schedule, Long.MIN_VALUE, Long.MAX_VALUE).ifPresent(warnings::add);
-    if (isStalled(schedule)) {
+    List<Long> waiting = schedule.progress().waiting();
+    if (isStalled(schedule) && schedule.overlap() == OverlapPolicy.WAIT && !waiting.isEmpty()) {
+      warnings.add(
+          "has a backlog of "
+              + (schedule.hasFullBacklog() ? "at least " : "")
+              + dueTimes(waiting.size(), waiting.getFirst(), waiting.getLast())
+              + ", because "
+              + stallAdvice(schedule, failingStep));
+    } else if (isStalled(schedule)) {
       warnings.add(
           "started no run for "
               + dueTimes(skips.blocked)
@@ -122,19 +131,22 @@ public record ScheduleSkips(
       Schedule schedule, Function<String, Optional<String>> failingStep) {
     String previous = schedule.progress().lastWorkflowId();
     Optional<String> step = previous.isEmpty() ? Optional.empty() : failingStep.apply(previous);
+    boolean skips = schedule.overlap() != OverlapPolicy.WAIT;
     if (step.isPresent()) {
       return "step "
           + step.get()
           + " of run "
           + previous
-          + " keeps failing; repair its cause (raftoral workflow failing), retry the step, and then backfill the schedule";
+          + " keeps failing; repair its cause (raftoral workflow failing), "
+          + (skips ? "retry the step, and then backfill the schedule" : "and retry the step");
     }
     return (schedule.queue() == null
             ? "run "
                 + previous
                 + " was still open; if it waits for a failing step (raftoral workflow failing), repair that step; otherwise cancel the run if it is stuck"
             : "its previous run was still open or its queue rejected new runs; check both")
-        + ", backfill the schedule, and consider a run timeout";
+        + (skips ? ", backfill the schedule" : "")
+        + ", and consider a run timeout";
   }
 
   /** Returns the warning about the dropped times in {@code [fromMs, toMs)}, if there are any. */

@@ -5,6 +5,7 @@ import static io.raftoral.workflow.internal.base.RecordedRule.CURRENT_EDITION;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RaftoralException;
@@ -33,6 +34,7 @@ import io.raftoral.workflow.internal.payload.PropertyNames;
 import io.raftoral.workflow.internal.payload.UnknownProperties;
 import io.raftoral.workflow.internal.support.SignalTypes;
 import io.raftoral.workflow.internal.wire.CompletionToken;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.PauseQueues;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Request.ChangeSchedule;
@@ -745,7 +747,8 @@ final class Commands {
   }
 
   private Command createSchedule(
-      Schedule definition, String requestId, boolean replace, String seen) {
+      Schedule requested, String requestId, boolean replace, String seen) {
+    Schedule definition = withSupportedOptions(requested);
     checkName("the id of a schedule", definition.id());
     if (definition.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
       throw RequestErrors.badRequest(
@@ -803,6 +806,22 @@ final class Commands {
     Schedule.Progress progress =
         Schedule.Progress.NONE.due(nextMs).passed(passedMs).versioned(version);
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
+  }
+
+  /**
+   * Falls back to the options of format 10 during an upgrade. A refusal would fail the startup of a
+   * service that saves its schedules, and stop the rollout.
+   */
+  private Schedule withSupportedOptions(Schedule schedule) {
+    if (schedule.overlap() != OverlapPolicy.WAIT && schedule.catchUpMs() != Schedule.UNLIMITED_MS) {
+      return schedule;
+    }
+    if (capabilities.format() < Format.ELEVENTH
+        && !capabilities.missingUpgrades(Format.ELEVENTH).isEmpty()) {
+      return schedule.withFallbackOptions();
+    }
+    capabilities.requireFormat(Format.ELEVENTH, "saving a schedule");
+    return schedule;
   }
 
   /**

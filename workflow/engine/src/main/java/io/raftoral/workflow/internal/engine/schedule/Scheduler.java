@@ -1,14 +1,18 @@
 package io.raftoral.workflow.internal.engine.schedule;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.bytecode.CallScanner;
 import io.raftoral.workflow.internal.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.internal.engine.cluster.GroupClock;
 import io.raftoral.workflow.internal.engine.cluster.Proposer;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.internal.engine.state.model.Applied;
 import io.raftoral.workflow.internal.engine.state.model.Command;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.DueIndex;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.engine.state.store.WaitingStepTable;
@@ -24,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,6 +44,9 @@ import org.slf4j.Logger;
 public final class Scheduler {
   /** The delay before a failed scan, or a proposal that was not applied, is retried. */
   static final long RETRY_MS = 1_000;
+
+  /** The longest delay before a run that its queue has rejected is retried. */
+  private static final long MAX_QUEUE_RETRY_MS = 60_000;
 
   /** The maximum number of schedules examined per scan, besides those that are blocked. */
   static final int MAX_DUE = 1_000;
@@ -74,6 +82,11 @@ public final class Scheduler {
   private final Map<String, LoggedSkips> skippingSchedules = new ConcurrentHashMap<>();
 
   private record LoggedSkips(long lastMissedMs, long detectedMs, boolean isStalled) {}
+
+  /** The schedules with buffered times that may be waiting for capacity in their queues. */
+  private final Map<String, QueueRetry> queueRetries = new ConcurrentHashMap<>();
+
+  private record QueueRetry(long atMs, long delayMs) {}
 
   private final AtomicLong skippedDueTimes = new AtomicLong();
 
@@ -120,6 +133,7 @@ public final class Scheduler {
       updateFailureState(
           change.id(), schedule != null && schedule.progress().isFailing(), change.missingQueue());
       reportSkips(change.id(), schedule);
+      trackBacklog(change.id(), schedule);
       skippedDueTimes.addAndGet(change.skipped());
       if (schedule != null && schedule.timing() instanceof ScheduleTiming.Cron cron) {
         trackZone(cron.zone());
@@ -128,12 +142,54 @@ public final class Scheduler {
     }
   }
 
+  private void trackBacklog(String id, @Nullable Schedule schedule) {
+    if (schedule != null
+        && schedule.overlap() == OverlapPolicy.WAIT
+        && schedule.queue() != null
+        && !schedule.progress().waiting().isEmpty()) {
+      queueRetries.put(id, new QueueRetry(clock.nowMs() + RETRY_MS, RETRY_MS));
+    } else {
+      queueRetries.remove(id);
+    }
+  }
+
+  /** Retries the runs that their queues have rejected, and returns when to do so again. */
+  private long retryDelayedRuns(long nowMs) {
+    long nextMs = Long.MAX_VALUE;
+    for (Map.Entry<String, QueueRetry> entry : new TreeMap<>(queueRetries).entrySet()) {
+      String id = entry.getKey();
+      QueueRetry retry = entry.getValue();
+      if (retry.atMs <= nowMs) {
+        Schedule schedule = reader.schedule(id);
+        if (schedule == null || hasOpenRun(schedule)) {
+          // The end of that run changes the schedule.
+          queueRetries.remove(id, retry);
+          continue;
+        }
+        if (startsAllowed.getAsBoolean()) {
+          long dueMs = schedule.progress().nextMs();
+          proposer.propose(new Command.RetimeSchedule(nowMs, id, dueMs, dueMs));
+        }
+        long delayMs = Math.min(2 * retry.delayMs, MAX_QUEUE_RETRY_MS);
+        retry = new QueueRetry(nowMs + delayMs, delayMs);
+        queueRetries.replace(id, entry.getValue(), retry);
+      }
+      nextMs = Math.min(nextMs, retry.atMs);
+    }
+    return nextMs;
+  }
+
+  private boolean hasOpenRun(Schedule schedule) {
+    RunInfo last = reader.info(schedule.progress().lastWorkflowId());
+    return last != null && reader.isOpen(last.workflowId(), last.run());
+  }
+
   private void updateFailureState(String id, boolean failing, String missingQueue) {
     if (missingQueue.isEmpty()) {
       loggedMissingQueues.remove(id);
     } else if (!missingQueue.equals(loggedMissingQueues.put(id, missingQueue))) {
       LOG.warn(
-          "schedule {} skips its runs: there is no queue \"{}\"; create it with raftoral queue put, or change the schedule",
+          "schedule {} starts no runs: there is no queue \"{}\"; create it with raftoral queue put, or change the schedule",
           id,
           missingQueue);
     }
@@ -231,7 +287,8 @@ public final class Scheduler {
   private void proposeDueSchedules(long term) {
     long nowMs = clock.nowMs();
     applyZoneRules(term, nowMs);
-    long rescanDelayMs = NO_RESCAN;
+    long retryMs = retryDelayedRuns(nowMs);
+    long rescanDelayMs = retryMs == Long.MAX_VALUE ? NO_RESCAN : retryMs - nowMs;
     Map<DueIndex.DueSchedule, Long> pendingProposals = new HashMap<>();
     for (DueIndex.DueSchedule due : reader.dueIndex().nextSchedules(MAX_DUE + blocked.size())) {
       if (due.dueMs() > nowMs) {
@@ -287,6 +344,7 @@ public final class Scheduler {
     boolean[] allUpToDate = {true};
     reader.forEachSchedule(schedule -> {
       reportSkips(schedule.id(), schedule);
+      trackBacklog(schedule.id(), schedule);
       QueueEntry entry = schedule.queue();
       updateFailureState(
           schedule.id(),
@@ -335,16 +393,40 @@ public final class Scheduler {
 
   /**
    * Builds the command for a due schedule, with its next due time and the times missed beyond the
-   * catch-up window.
+   * catch-up window, or those that share one run.
    */
   private Command dueCommand(Schedule schedule, long nowMs, int version) {
     long dueMs = schedule.progress().nextMs();
     long missedMs = nowMs - schedule.catchUpMs() - 1;
 
-    Timings.SkippedTimes skippedTimes = Timings.countSkipped(schedule, dueMs, missedMs);
+    long coalescedMs = dueMs > missedMs ? coalescedUntilMs(schedule, nowMs, version) : -1;
+    Timings.SkippedTimes skippedTimes =
+        Timings.countSkipped(schedule, dueMs, Math.max(missedMs, coalescedMs));
     long nextMs = Timings.next(schedule, skippedTimes.lastMs());
     return new Command.ScheduleDue(
-        nowMs, schedule.id(), dueMs, nextMs, version, skippedTimes.lastMs(), skippedTimes.times());
+        nowMs,
+        schedule.id(),
+        dueMs,
+        nextMs,
+        version,
+        skippedTimes.lastMs(),
+        skippedTimes.times(),
+        dueMs <= coalescedMs);
+  }
+
+  /** Returns up to when due times share one run; -1 if the workflow may need a run for each. */
+  private long coalescedUntilMs(Schedule schedule, long nowMs, int version) {
+    boolean waits = schedule.overlap() == OverlapPolicy.WAIT;
+    if (!waits
+        && (schedule.overlap() == OverlapPolicy.BUFFER_ALL
+            || schedule.catchUpMs() != Schedule.UNLIMITED_MS)) {
+      return -1;
+    }
+    WorkflowType<?, ?> type = capabilities.types().find(schedule.type(), version);
+    if (type == null || CallScanner.calls(type.code()).dueTime()) {
+      return -1;
+    }
+    return waits ? nowMs : nowMs - Timings.RECENT_MS;
   }
 
   /**
@@ -354,6 +436,10 @@ public final class Scheduler {
   private void propose(DueIndex.DueSchedule due, long nowMs, boolean logFailure) {
     Schedule schedule = reader.schedule(due.id());
     if (schedule == null || schedule.progress().nextMs() != due.dueMs()) {
+      return;
+    }
+    if (schedule.hasFullBacklog()) {
+      blocked.add(due);
       return;
     }
     int version = capabilities.scheduleVersion(schedule);

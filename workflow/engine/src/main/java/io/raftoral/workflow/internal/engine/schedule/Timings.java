@@ -17,6 +17,9 @@ public final class Timings {
    */
   static final int MAX_COUNTED = 100_000;
 
+  /** Without a catch-up window, an older start needs a backfill, and older times may coalesce. */
+  static final long RECENT_MS = 3_600_000;
+
   private Timings() {}
 
   /**
@@ -68,9 +71,11 @@ public final class Timings {
       return before.nextMs();
     }
     Instant start = schedule.window().start();
+    long maxLateMs =
+        schedule.catchUpMs() == Schedule.UNLIMITED_MS ? RECENT_MS : schedule.catchUpMs();
     return start == null
             || replaced != null && start.equals(replaced.window().start())
-            || nowMs - start.toEpochMilli() > schedule.catchUpMs()
+            || nowMs - start.toEpochMilli() > maxLateMs
         ? nowMs
         : Math.min(nowMs, Math.max(start.toEpochMilli() - 1, before.passedMs()));
   }

@@ -35,8 +35,7 @@ final class ScheduleState {
    */
   static final int MAX_SCHEDULES = 10_000;
 
-  /** The maximum number of due times that a schedule buffers while its previous run is open. */
-  static final int MAX_BUFFERED = 1_000;
+  static final int MAX_BUFFERED = Schedule.MAX_BUFFERED;
 
   private final StateWriter writer;
   private final Signals signals;
@@ -168,7 +167,7 @@ final class ScheduleState {
     boolean missed = writer.clockMs() - dueMs > changed.catchUpMs();
     return missed
         ? skipMissed(changed, 1, dueMs, dueMs)
-        : fireOrCountBlocked(changed, dueMs, before.passedMs());
+        : fireOrCountBlocked(changed, dueMs, before.passedMs(), false);
   }
 
   void change(Command.ChangeSchedule c) {
@@ -354,7 +353,8 @@ final class ScheduleState {
     Schedule schedule = writer.schedule(d.id());
     if (schedule == null
         || schedule.progress().nextMs() != d.dueMs()
-        || writer.clockMs() < d.dueMs()) {
+        || writer.clockMs() < d.dueMs()
+        || schedule.hasFullBacklog()) {
       return;
     }
     Schedule advancedSchedule =
@@ -365,13 +365,15 @@ final class ScheduleState {
       // An older format may have missed the end of the run that these were waiting for.
       advancedSchedule = startBuffered(advancedSchedule);
     }
-    boolean missed = writer.clockMs() - d.dueMs() > schedule.catchUpMs();
+    long atMs = d.coalesces() ? d.passedMs() : d.dueMs();
+    boolean missed = writer.clockMs() - atMs > schedule.catchUpMs();
     put(
         schedule,
         missed
             ? skipMissed(
                 advancedSchedule, 1 + d.missedCount(), d.dueMs(), Math.max(d.dueMs(), d.passedMs()))
-            : fireOrCountBlocked(advancedSchedule, d.dueMs(), schedule.progress().passedMs()));
+            : fireOrCountBlocked(
+                advancedSchedule, atMs, schedule.progress().passedMs(), d.coalesces()));
   }
 
   /**
@@ -384,11 +386,15 @@ final class ScheduleState {
         : progress.passed(passedMs);
   }
 
-  /** Moves the next due time after a change of time zone rules. */
+  /** Moves the next due time after a change of time zone rules, and retries a delayed run. */
   void retime(Command.RetimeSchedule r) {
     Schedule schedule = writer.schedule(r.id());
     if (schedule != null && schedule.progress().nextMs() == r.dueMs()) {
-      put(schedule, schedule.with(schedule.progress().due(r.nextMs())));
+      Schedule retimed = schedule.with(schedule.progress().due(r.nextMs()));
+      Schedule updated = waits(schedule) ? startBuffered(retimed) : retimed;
+      if (!waits(schedule) || !updated.equals(schedule)) {
+        put(schedule, updated);
+      }
     }
   }
 
@@ -398,9 +404,26 @@ final class ScheduleState {
         progress.withSkips(progress.skips().plusMissed(count, firstMs, lastMs, writer.clockMs())));
   }
 
-  /** A due time is blocked if it is skipped, or if an earlier one is still buffered. */
-  private Schedule fireOrCountBlocked(Schedule schedule, long atMs, long previousDueMs) {
-    Schedule fired = fire(schedule, atMs);
+  private static boolean waits(Schedule schedule) {
+    return schedule.overlap() == OverlapPolicy.WAIT;
+  }
+
+  /** Whether a new run would neither overlap the previous one, nor have to wait for its queue. */
+  private boolean isFree(Schedule schedule) {
+    QueueEntry queue = waits(schedule) ? schedule.queue() : null;
+    boolean hasOpenRun = openRun(schedule) != null;
+    if (hasOpenRun || queue == null) {
+      return !hasOpenRun;
+    }
+    queues.releaseEndedRuns();
+    return queues.rejectionReason(queue) == null;
+  }
+
+  /** A due time is blocked if it is skipped or delayed, or if an earlier one is still buffered. */
+  private Schedule fireOrCountBlocked(
+      Schedule schedule, long atMs, long previousDueMs, boolean coalesces) {
+    boolean isCovered = coalesces && waits(schedule) && !schedule.progress().waiting().isEmpty();
+    Schedule fired = isCovered ? schedule : fire(schedule, atMs);
     Schedule.Progress before = schedule.progress();
     if (schedule.overlap() == OverlapPolicy.CANCEL_OTHER) {
       // Replacing the previous due time is this policy's purpose. Other times were requested.
@@ -413,7 +436,8 @@ final class ScheduleState {
     Schedule.Progress after = fired.progress();
     boolean isBlocked =
         after.started() == before.started()
-            && (after.skipped() > before.skipped() || !before.waiting().isEmpty());
+            && (after.skipped() > before.skipped()
+                || !(waits(schedule) ? after : before).waiting().isEmpty());
     return isBlocked
         ? withSkips(fired, after.skips().withBlocked(after.skips().blocked() + 1))
         : fired;
@@ -422,7 +446,7 @@ final class ScheduleState {
   private Schedule fire(Schedule schedule, long atMs) {
     OpenRun running = openRun(schedule);
     Schedule.Progress progress = schedule.progress();
-    if (running == null && progress.waiting().isEmpty()) {
+    if (progress.waiting().isEmpty() && isFree(schedule)) {
       return startRun(schedule, atMs);
     }
     boolean endsOther =
@@ -440,6 +464,7 @@ final class ScheduleState {
       case BUFFER_ONE ->
           schedule.with(progress.waiting().isEmpty() ? progress.waits(atMs) : progress.skipped(1));
       case BUFFER_ALL -> buffer(schedule, atMs);
+      case WAIT -> isHandled(schedule, atMs) ? schedule : schedule.with(progress.waits(atMs));
       case CANCEL_OTHER -> {
         if (running != null) {
           signals.requestCancel(running, "schedule " + schedule.id() + " starts the next run");
@@ -460,7 +485,7 @@ final class ScheduleState {
     if (OldLogRule.EXACT_BACKFILLS.isIn(writer.meta.format()) && isHandled(schedule, atMs)) {
       return schedule;
     }
-    boolean free = openRun(schedule) == null && schedule.progress().waiting().isEmpty();
+    boolean free = schedule.progress().waiting().isEmpty() && isFree(schedule);
     return free || schedule.overlap() == OverlapPolicy.ALLOW
         ? startRun(schedule, atMs)
         : buffer(schedule, atMs);
@@ -550,10 +575,16 @@ final class ScheduleState {
   private Schedule startBuffered(Schedule schedule) {
     Schedule updated = schedule;
     // A due time whose workflow ID is in use starts nothing, and must not block later ones.
-    while (!updated.progress().waiting().isEmpty() && openRun(updated) == null) {
+    while (!updated.progress().waiting().isEmpty() && isFree(updated)) {
       List<Long> waiting = new ArrayList<>(updated.progress().waiting());
       long atMs = waiting.removeFirst();
       updated = startRun(updated.with(updated.progress().waiting(waiting)), atMs);
+    }
+    if (waits(schedule)) {
+      // The warning lasts as long as the backlog.
+      long blocked =
+          updated.progress().waiting().isEmpty() ? 0 : schedule.progress().skips().blocked();
+      updated = withSkips(updated, updated.progress().skips().withBlocked(blocked));
     }
     List<Long> buffered = schedule.progress().waiting();
     List<Long> taken =

@@ -252,6 +252,7 @@ public final class CommandCodec {
             WorkflowProto.ScheduleDue.newBuilder()
                 .setId(d.id())
                 .setDueMs(d.dueMs())
+                .setCoalesces(d.coalesces())
                 .setTypeVersion(d.version());
         if (d.missedCount() > 0) {
           due.setPassedMs(d.passedMs()).setLeftOut(d.missedCount());

@@ -267,7 +267,8 @@ final class CommandDecoder {
         d.hasNextMs() ? d.getNextMs() : Schedule.NEVER,
         d.getTypeVersion(),
         d.hasPassedMs() ? d.getPassedMs() : d.getDueMs(),
-        d.getLeftOut());
+        d.getLeftOut(),
+        d.getCoalesces());
   }
 
   private static Command retimeSchedule(long timeMs, WorkflowProto.RetimeSchedule r) {

@@ -563,19 +563,28 @@ public sealed interface Command {
    * @param passedMs the last due time before {@code nextMs}; equals {@code dueMs} unless further
    *     times were missed beyond the catch-up window
    * @param missedCount the number of those further missed times
+   * @param coalesces whether all these times share one run instead, which may be buffered already
    */
   record ScheduleDue(
-      long timeMs, String id, long dueMs, long nextMs, int version, long passedMs, long missedCount)
+      long timeMs,
+      String id,
+      long dueMs,
+      long nextMs,
+      int version,
+      long passedMs,
+      long missedCount,
+      boolean coalesces)
       implements Command {
     /** Creates the command for a schedule without further missed times. */
     public ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version) {
-      this(timeMs, id, dueMs, nextMs, version, dueMs, 0);
+      this(timeMs, id, dueMs, nextMs, version, dueMs, 0, false);
     }
   }
 
   /**
    * Moves a schedule's due time from {@code dueMs} to {@code nextMs}, because the rules of its time
-   * zone have changed.
+   * zone have changed. It also retries a run that its queue has rejected, for which both times are
+   * equal.
    */
   record RetimeSchedule(long timeMs, String id, long dueMs, long nextMs) implements Command {}
 

@@ -70,7 +70,8 @@ class CommandCodecTest {
     }
     assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
     assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, Schedule.NEVER, 2));
-    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3, false));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3, true));
     assertRoundTrips(new Command.RetimeSchedule(1, "nightly", 8, 9));
     assertRoundTrips(new Command.RetimeSchedule(1, "nightly", 8, Schedule.NEVER));
   }
