@@ -191,6 +191,32 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
   }
 
   @Command(
+      name = "accept-change",
+      description =
+          "Let open runs continue although a deployment has changed one step's arguments, one field's initial value or one enum's order.",
+      mixinStandardHelpOptions = true)
+  static final class AcceptChange extends ChangeClusterCommand {
+    @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type.")
+    private String type = "";
+
+    @Parameters(
+        index = "1",
+        paramLabel = "NAME",
+        description = "The step, field or enum, as the replay check has named it.")
+    private String changed = "";
+
+    AcceptChange(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.acceptChange(type, changed);
+      return "The change of " + changed + " in " + type + " is accepted";
+    }
+  }
+
+  @Command(
       name = "accept-build",
       description = {
         "Let a node take work although its replay check has failed. Runs that it cannot replay will block.",

@@ -86,6 +86,8 @@ public final class ClientCommands {
         .addSubcommand(new KeyUsageCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(
             new ChangeClusterCommand.AcceptBuild(screen, new ConnectionOptions(environment)))
+        .addSubcommand(
+            new ChangeClusterCommand.AcceptChange(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeClusterCommand.Add(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeClusterCommand.Drain(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeClusterCommand.Undrain(screen, new ConnectionOptions(environment)))

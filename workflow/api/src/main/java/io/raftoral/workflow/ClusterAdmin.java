@@ -92,6 +92,16 @@ public interface ClusterAdmin {
   void acceptBuild(String node);
 
   /**
+   * Lets open runs continue although a deployment has changed one step's arguments, one replicated
+   * field's initial value or one enum's order. The replay check still reports all other changes,
+   * and a later change of the same name.
+   *
+   * @param name the step, field or enum, as the replay check has named it
+   * @throws RefusedException with code {@code UNKNOWN_TYPE} if no node has the workflow type
+   */
+  void acceptChange(String type, String name);
+
+  /**
    * Writes an online backup of the cluster that contains everything acknowledged before the call.
    * The nodes keep running. Use {@link NodeBuilder#restore} to create a new cluster from it.
    *

@@ -524,7 +524,7 @@ class TypePauseTest {
   }
 
   @Test
-  void timersMessagesAndTimeoutsContinueAndACompensationWaitsForHours() {
+  void timersAndMessagesContinueAndACompensationWaitsForHours() {
     List<String> refunds = new ArrayList<>();
     open(VirtualCluster.of(1).register(Trip.class, refunds));
     client.pauseType("Trip");
@@ -532,6 +532,7 @@ class TypePauseTest {
     client.signal("w", "go", "request", "\"now\"");
     elapse(ofSeconds(15));
     assertThat(cluster.describe("w").activities().getFirst().brief()).endsWith("signal never");
+    client.cancel("w", "no longer needed");
     cluster.advance(ofHours(3));
     assertThat(cluster.describe("w").activities().getFirst().brief()).endsWith("step refund");
     assertThat(refunds).isEmpty();
@@ -539,7 +540,48 @@ class TypePauseTest {
     client.resumeType("Trip");
     elapse(ofSeconds(2));
     assertThat(refunds).hasSize(1);
-    assertThat(cluster.describe("w").summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(cluster.describe("w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPauseDoesNotCountTowardRunTimeouts(boolean everyNode) {
+    order =
+        type(
+            ORDER,
+            (context, signal) -> {
+              context.sleep(ofMinutes(20));
+              return charge(context).call()
+                  + (signal.isEmpty() ? "" : context.receive(signal, String.class));
+            });
+    cluster =
+        VirtualCluster.of(3)
+            .owners(everyNode ? Owners.EVERY_NODE : Owners.LEADER)
+            .register(order)
+            .open();
+    client = cluster.client();
+    StartOptions hour = StartOptions.DEFAULT.withTimeout(ofHours(1));
+    client.start(order, "held", "", hour);
+    client.start(order, "before", "never", hour);
+    cluster.advance(ofMinutes(10));
+    client.pauseType(ORDER);
+    cluster.advance(ofHours(1));
+    client.start(order, "during", "never", hour);
+    cluster.restartAll();
+    cluster.advance(ofHours(1));
+    client.resumeType(ORDER);
+
+    cluster.advance(ofMinutes(48));
+    assertCompleted(List.of("held"));
+    assertThat(statuses("before", "during")).containsOnly(RunStatus.RUNNING);
+    cluster.advance(ofMinutes(4));
+    assertThat(statuses("before", "during")).containsExactly(RunStatus.TIMED_OUT, RunStatus.RUNNING);
+    cluster.advance(ofMinutes(10));
+    assertThat(statuses("during")).containsOnly(RunStatus.TIMED_OUT);
+  }
+
+  private List<RunStatus> statuses(String... ids) {
+    return Stream.of(ids).map(id -> cluster.describe(id).summary().status()).toList();
   }
 
   @Test

@@ -46,6 +46,12 @@ public enum RecordedRule {
    */
   UNRECORDED_STATE_BLOCKS(Scope.EDITION, 2),
 
+  /**
+   * The run blocks if other code would compensate with other values, or loop over reordered enum
+   * constants. Protects a run that has continued since such a deployment.
+   */
+  CHANGED_VALUES_BLOCK(Scope.JOURNAL, 11),
+
   /** Idempotency keys include the cluster's ID. Protects the key of any step in flight. */
   CLUSTER_ID_IN_KEYS(Scope.RUN, 2),
 

@@ -140,6 +140,7 @@ public record RequestKind(
       case Request.ChangeMember r -> row(OPERATE, OPERATOR, "other", GENERAL, LEADER);
       case Request.PutQueue r -> row(OPERATE, OPERATOR, "queues", GENERAL, LEADER);
       case Request.ChangeQueue r -> row(OPERATE, OPERATOR, "queues", GENERAL, LEADER);
+      case Request.AcceptChange r -> row(OPERATE, OPERATOR, "other", GENERAL, LEADER);
       case Request.PauseType r -> row(OPERATE, OPERATOR, "other", GENERAL, LEADER);
       case Request.CreateSchedule r -> row(OPERATE, OPERATOR, "schedules", GENERAL, LEADER);
       case Request.ChangeSchedule r -> row(OPERATE, OPERATOR, "schedules", GENERAL, LEADER);

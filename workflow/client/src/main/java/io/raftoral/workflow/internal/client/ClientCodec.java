@@ -173,6 +173,7 @@ public final class ClientCodec {
       case Request.ChangeSchedule change -> out.setChangeSchedule(ClusterCodec.encode(change));
       case Request.PutQueue put -> out.setPutQueue(QueueCodec.encode(put));
       case Request.ChangeQueue change -> out.setChangeQueue(QueueCodec.encode(change));
+      case Request.AcceptChange accept -> out.setAcceptChange(WireCodec.encode(accept));
       case Request.PauseType pause -> out.setPauseType(QueueCodec.encode(pause));
       case Request.AskRecovery ask -> out.setAskRecovery(ask.afterId());
       case Request.AskFailingSteps ask -> out.setAskFailingSteps(ask.workflowId());
@@ -435,6 +436,7 @@ public final class ClientCodec {
           case CHANGE_SCHEDULE -> ClusterCodec.decode(in.getChangeSchedule());
           case PUT_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getPutQueue()));
           case CHANGE_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getChangeQueue()));
+          case ACCEPT_CHANGE -> WireCodec.decode(in.getAcceptChange());
           case PAUSE_TYPE -> QueueCodec.decode(in.getPauseType());
           case ASK_RECOVERY -> new Request.AskRecovery(in.getAskRecovery());
           case ASK_FAILING_STEPS -> new Request.AskFailingSteps(in.getAskFailingSteps());

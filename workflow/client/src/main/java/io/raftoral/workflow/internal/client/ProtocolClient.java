@@ -804,6 +804,11 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   }
 
   @Override
+  public void acceptChange(String type, String name) {
+    var _ = ask(new Request.AcceptChange(type, name, requestId()), Answer.Accepted.class);
+  }
+
+  @Override
   public void acceptBuild(String node) {
     var ignored = ask(new Request.AcceptBuild(node), Answer.Accepted.class);
   }

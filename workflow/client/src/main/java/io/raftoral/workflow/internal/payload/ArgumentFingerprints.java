@@ -5,7 +5,9 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param site the method, or null for a task
  * @param prints the concatenated hashes, which must not be modified
+ * @param values the hashed arguments
  */
-public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
+public record ArgumentFingerprints(
+    @Nullable Site site, byte[] prints, List<@Nullable Object> values) {
   /** The placeholder for unknown arguments. */
   public static final byte[] UNKNOWN = {};
 
@@ -59,7 +63,7 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
      * @param code a hash of the code that calls it
      */
     public ArgumentFingerprints of(int code, @Nullable Object[] arguments) {
-      return new ArgumentFingerprints(this, hash(code, arguments));
+      return new ArgumentFingerprints(this, hash(code, arguments), Arrays.asList(arguments));
     }
 
     private String argument(int index) {
@@ -73,11 +77,12 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
   }
 
   /**
-   * Hashes a task's input. The hash reveals calls that changed code has moved to another journal
-   * position. A different input alone is not a divergence.
+   * Hashes a task's input, or another single value. A difference matters only if the code has
+   * changed, and is not a divergence otherwise.
    */
-  public static ArgumentFingerprints ofTask(@Nullable Object input) {
-    return new ArgumentFingerprints(null, hash(0, new @Nullable Object[] {input}));
+  public static ArgumentFingerprints ofValue(int code, @Nullable Object value) {
+    @Nullable Object[] values = {value};
+    return new ArgumentFingerprints(null, hash(code, values), Arrays.asList(values));
   }
 
   private static byte[] hash(int code, @Nullable Object[] arguments) {
@@ -102,6 +107,33 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
             && Arrays.equals(recorded, 0, HEADER_BYTES, prints, 0, HEADER_BYTES)
         ? site.argument(index)
         : null;
+  }
+
+  /**
+   * Whether other code has made the recorded call with another value. The order of parameters and
+   * added fields do not count. The arguments must not have been mutated.
+   */
+  public boolean isChangedSince(byte[] recorded) {
+    if (!differsFrom(recorded)
+        || Arrays.equals(recorded, 0, HEADER_BYTES, prints, 0, HEADER_BYTES)) {
+      return false;
+    }
+    int[] before = split(recorded);
+    int[] now = split(prints);
+    return !Arrays.equals(
+            Arrays.stream(before).sorted().toArray(), Arrays.stream(now).sorted().toArray())
+        && IntStream.range(0, now.length)
+            .filter(i -> before[i] != now[i] && before[i] != 0 && now[i] != 0)
+            .anyMatch(i -> !ValueFingerprint.matchesWithoutAddedFields(values.get(i), before[i]));
+  }
+
+  private static int[] split(byte[] prints) {
+    int[] hashes = new int[(prints.length - HEADER_BYTES) / BYTES_PER_ARGUMENT];
+    for (int at = 0; at < hashes.length * BYTES_PER_ARGUMENT; at++) {
+      hashes[at / BYTES_PER_ARGUMENT] |=
+          Byte.toUnsignedInt(prints[HEADER_BYTES + at]) << (at % BYTES_PER_ARGUMENT * Byte.SIZE);
+    }
+    return hashes;
   }
 
   /** Whether an argument differs from the recorded call, whichever code made that call. */

@@ -7,12 +7,15 @@ import java.net.URI;
 import java.time.Instant;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalAmount;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +41,9 @@ final class ValueFingerprint {
   /** The maximum length of a string or array that is hashed completely. */
   static final int MAX_LENGTH = 16 << 10;
 
+  /** Each combination of omitted fields could match by chance, so only this many are tried. */
+  private static final int MAX_COMBINATIONS = 2_000;
+
   private static final int MAX_DEPTH = 30;
 
   /** Numbers with fewer digits fit into a long. */
@@ -52,7 +58,17 @@ final class ValueFingerprint {
   /** The number of unordered collections that enclose the current value. */
   private int unorderedDepth;
 
-  private ValueFingerprint() {}
+  /** The fields that are hashed as if they were absent. */
+  private final Set<ValueFields.Field> omitted;
+
+  /** Collects the fields that have a value, unless it is null. */
+  private final @Nullable Set<ValueFields.Field> present;
+
+  private ValueFingerprint(
+      Set<ValueFields.Field> omitted, @Nullable Set<ValueFields.Field> present) {
+    this.omitted = omitted;
+    this.present = present;
+  }
 
   /** A value cannot be compared. */
   private static final class Incomparable extends RuntimeException {
@@ -65,8 +81,34 @@ final class ValueFingerprint {
 
   /** The hash of a value, of 24 bits and never 0; {@link #NONE} if it cannot be compared. */
   static int of(@Nullable Object value) {
+    return new ValueFingerprint(Set.of(), null).fingerprint(value);
+  }
+
+  /** Whether a value would have this hash without some fields, which its classes may have gained. */
+  static boolean matchesWithoutAddedFields(@Nullable Object value, int recorded) {
+    Set<ValueFields.Field> present = new LinkedHashSet<>();
+    var _ = new ValueFingerprint(Set.of(), present).fingerprint(value);
+    // New fields are usually the last ones, and few.
+    List<ValueFields.Field> fields = List.copyOf(present).reversed();
+    List<List<ValueFields.Field>> tried = new ArrayList<>(List.of(List.of()));
+    for (int i = 0; i < tried.size(); i++) {
+      List<ValueFields.Field> fewer = tried.get(i);
+      int from = fewer.isEmpty() ? 0 : fields.indexOf(fewer.getLast()) + 1;
+      for (int next = from; next < fields.size() && tried.size() < MAX_COMBINATIONS; next++) {
+        List<ValueFields.Field> more = new ArrayList<>(fewer);
+        more.add(fields.get(next));
+        if (new ValueFingerprint(Set.copyOf(more), null).fingerprint(value) == recorded) {
+          return true;
+        }
+        tried.add(more);
+      }
+    }
+    return false;
+  }
+
+  private int fingerprint(@Nullable Object value) {
     try {
-      long hash = mixed(new ValueFingerprint().hash(value));
+      long hash = mixed(hash(value));
       int fingerprint = (int) (hash >>> Long.SIZE - BITS);
       return fingerprint == NONE ? 1 : fingerprint;
     } catch (RuntimeException | StackOverflowError incomparable) {
@@ -209,8 +251,11 @@ final class ValueFingerprint {
     enter();
     long hash = ABSENT;
     for (ValueFields.Field field : fields.all()) {
-      long fieldHash = hash(field.of(value));
+      long fieldHash = !omitted.isEmpty() && omitted.contains(field) ? ABSENT : hash(field.of(value));
       if (fieldHash != ABSENT) {
+        if (present != null) {
+          present.add(field);
+        }
         hash += mixed(fieldHash + field.nameHash());
       }
     }

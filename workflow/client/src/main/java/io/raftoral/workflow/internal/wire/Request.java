@@ -760,6 +760,19 @@ public sealed interface Request {
     }
   }
 
+  /** Lets open runs continue although a deployment has changed a step, field or enum. */
+  record AcceptChange(String type, String name, String requestId) implements Command {
+    @Override
+    public String workflowId() {
+      return type;
+    }
+
+    @Override
+    public String shown() {
+      return "accepting the change of " + name + " in workflow type " + type;
+    }
+  }
+
   /**
    * Pauses or resumes the side effects of a workflow type.
    *

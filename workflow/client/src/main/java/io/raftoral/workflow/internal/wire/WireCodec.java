@@ -126,6 +126,18 @@ public final class WireCodec {
   }
 
   /** Encodes a change of an exporter. */
+  public static WorkflowProto.AcceptChange encode(Request.AcceptChange accept) {
+    return WorkflowProto.AcceptChange.newBuilder()
+        .setType(accept.type())
+        .setName(accept.name())
+        .setRequestId(accept.requestId())
+        .build();
+  }
+
+  public static Request.AcceptChange decode(WorkflowProto.AcceptChange in) {
+    return new Request.AcceptChange(in.getType(), in.getName(), in.getRequestId());
+  }
+
   public static WorkflowProto.ChangeExporter encode(Request.ChangeExporter change) {
     return WorkflowProto.ChangeExporter.newBuilder()
         .setName(change.name())

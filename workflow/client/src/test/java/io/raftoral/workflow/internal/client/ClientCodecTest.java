@@ -226,6 +226,7 @@ class ClientCodecTest {
             "1-2"),
         new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PURGE, "r", "1-2"),
         new Request.PauseType("Order", true, 5, 60_000, "r"),
+        new Request.AcceptChange("Order", "charge", "r"),
         new Request.AskQueues("q", "01"),
         new Request.AskRecovery(""),
         new Request.AskInbox("w", 7),

@@ -287,7 +287,7 @@ class FailedStepRetryTest {
   private WorkflowType<?, ?> calling(String name, int cents) {
     return type((context, _) ->
         ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name))
-            .withArguments(_ -> ArgumentFingerprints.ofTask(cents))
+            .withArguments(code -> ArgumentFingerprints.ofValue(code, cents))
             .call());
   }
 

@@ -50,6 +50,7 @@ class NodeAccessTest extends RequestServerFixture {
   private static final String ALLOWED =
       """
       AcceptBuild: member operator
+      AcceptChange: member operator
       Announce: member
       AskCluster: member operator reader service
       AskCluster brief: joiner member operator reader service starter worker

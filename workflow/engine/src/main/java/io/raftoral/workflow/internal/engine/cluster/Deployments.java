@@ -1,6 +1,9 @@
 package io.raftoral.workflow.internal.engine.cluster;
 
+import io.raftoral.proto.v1.WorkflowProto.AcceptedChanges;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.bytecode.CallScanner;
+import io.raftoral.workflow.internal.bytecode.EnumScanner;
 import io.raftoral.workflow.internal.bytecode.MarkerScanner;
 import io.raftoral.workflow.internal.engine.state.apply.DeploymentState.Member;
 import io.raftoral.workflow.internal.engine.state.apply.DeploymentState.Snapshot;
@@ -64,6 +67,8 @@ public final class Deployments {
     this.state = state;
     SortedMap<TypeVersion, Build.Code> code = new TreeMap<>(Build.TYPE_ORDER);
     for (WorkflowType<?, ?> type : types.registered()) {
+      var _ = CallScanner.calls(type.code());
+      var _ = EnumScanner.orders(type.code());
       code.put(
           new TypeVersion(type.name(), type.version()),
           new Build.Code(
@@ -156,6 +161,20 @@ public final class Deployments {
     return since != null
         && rollout.fingerprint() == localFingerprint(typeOf(run))
         && since.precedes(number, entryTimeMs);
+  }
+
+  /** The changes that operators have accepted. */
+  public List<AcceptedChanges.Change> acceptedChanges() {
+    return state.get().accepted();
+  }
+
+  /** Whether an operator has accepted that a step, field or enum differs from a journal entry. */
+  public boolean isAccepted(RunInfo run, String name, long entryTimeMs) {
+    return acceptedChanges().stream()
+        .anyMatch(each ->
+            each.getType().equals(run.type())
+                && each.getName().equals(name)
+                && entryTimeMs <= each.getUntilMs());
   }
 
   /** Whether a member has announced other code for the run's type than this node has. */

@@ -37,7 +37,7 @@ final class BlockedRuns {
      * run is only a suspect: it replays, but the code then throws, ends or continues instead of
      * waiting.
      */
-    final ReplayGuard.@Nullable Frontier frontier;
+    ReplayGuard.@Nullable Frontier frontier;
 
     private final long foundMs;
     private long retryMs;
@@ -95,7 +95,17 @@ final class BlockedRuns {
       entries.put(
           target.number(),
           new Entry(target, workflowId, message, frontier, nowMs, nowMs + firstRetryMs));
+    } else if (frontier != null
+        && existing.frontier != null
+        && frontier.positions() == existing.frontier.positions()) {
+      // An operator may have accepted the change of a call.
+      existing.frontier = frontier;
     }
+  }
+
+  /** Makes all runs due for another replay. */
+  void retryAll(long nowMs) {
+    entries.values().forEach(entry -> entry.retryMs = nowMs);
   }
 
   /**

@@ -76,10 +76,7 @@ public final class DefinitionCheck {
                 result.complete(
                     new ReplayResult.Inconclusive(subject + " could not be read: " + e));
               } catch (Error e) {
-                // The message may quote the input.
-                result.complete(
-                    new ReplayResult.Inconclusive(
-                        subject + " could not be read: " + e.getClass().getName()));
+                result.complete(ReplayResult.failedWith(e));
                 throw e;
               }
             });

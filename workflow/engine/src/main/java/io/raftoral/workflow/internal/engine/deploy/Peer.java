@@ -105,7 +105,7 @@ final class Peer {
   /**
    * Whether the peer can replay the run, and is reachable and ungated, so that it could execute it.
    * For a suspect, the peer's code must also do less than this node's after the same journal
-   * entries, for example wait where this node's code throws.
+   * entries, for example wait where this node's code throws, or else be making another call.
    */
   boolean vouchesFor(BlockedRuns.Entry entry) {
     Replayed.Frontier peerFrontier = frontiers.get(entry.run);
@@ -114,7 +114,8 @@ final class Peer {
         && (entry.frontier == null
             || peerFrontier != null
                 && peerFrontier.getPositions() == entry.frontier.positions()
-                && peerFrontier.getRank() < entry.frontier.kind().rank());
+                && (peerFrontier.getRank() < entry.frontier.kind().rank()
+                    || entry.frontier.displacesAny(peerFrontier.getCallsList())));
   }
 
   /** Whether the peer cannot report on a run until the payload store is available. */

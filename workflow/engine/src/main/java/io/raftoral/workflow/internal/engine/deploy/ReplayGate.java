@@ -2,6 +2,7 @@ package io.raftoral.workflow.internal.engine.deploy;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.ClientProto;
+import io.raftoral.proto.v1.WorkflowProto.AcceptedChanges;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.ReplayCheck;
@@ -42,7 +43,7 @@ import org.slf4j.Logger;
  * reachable, ungated member that could own it. The witness may have the same build ID as this node,
  * because build IDs do not cover libraries and configuration. A run is a <em>suspect</em> if it
  * replays, but the code then throws, ends or continues instead of waiting. A suspect is a
- * regression too if the witness's code does not do the same.
+ * regression too if the witness's code does not do the same, or has another call in flight.
  *
  * <p>Under {@link ReplayCheck#ENFORCE} the node is <em>gated</em> (it takes no work) while it
  * checks an initial sample of the runs, and while it has a regression. Gating keeps work on a node
@@ -159,6 +160,7 @@ public final class ReplayGate {
   /** For how long the check has run, without the time that it waited for the payload store. */
   private long checkDurationMs;
 
+  private List<AcceptedChanges.Change> acceptedChanges = List.of();
   private @Nullable OpenRunScan scan;
   private long startedMs;
   private long lastStepMs;
@@ -330,6 +332,12 @@ public final class ReplayGate {
     } catch (RuntimeException e) {
       // The store is closed or has failed, which stops the node and is reported there.
       LOG.debug("A step of the replay check failed on node {}", config.node(), e);
+    } catch (Error e) {
+      // The step may have lost runs that it had taken from the scan, so the check starts over.
+      scan = null;
+      scheduleStep(STORE_RETRY_MS);
+      LOG.warn("Node {} repeats its replay check after an error", config.node(), e);
+      return;
     }
     if (again) {
       scheduleStep(initialCheck ? INITIAL_STEP_MS : BACKGROUND_STEP_MS);
@@ -344,6 +352,13 @@ public final class ReplayGate {
         publish(BuildStatus.CHECKING, 0, true);
         return true;
       }
+      subjects.clear();
+      pending.clear();
+      postponed.clear();
+      checkedRuns = 0;
+      inconclusiveRuns = 0;
+      checkDurationMs = 0;
+      sampling = true;
       subjects.addAll(definitions.subjects());
       scan = new OpenRunScan(reader, SAMPLE_RUNS, capabilities.types().all().size());
       blockedShadows.clear();
@@ -356,6 +371,10 @@ public final class ReplayGate {
         node.leader() == Message.NOBODY ? 0 : Math.min(nowMs - lastStepMs, 2 * BACKGROUND_STEP_MS);
     checkDurationMs += storeOutage() == null ? nowMs - lastStepMs : 0;
     lastStepMs = nowMs;
+    if (!acceptedChanges.equals(deployments.acceptedChanges())) {
+      acceptedChanges = deployments.acceptedChanges();
+      blocked.retryAll(nowMs);
+    }
     collectResults(nowMs);
     pollPeers(elapsedMs);
     startReplays(scan, nowMs);

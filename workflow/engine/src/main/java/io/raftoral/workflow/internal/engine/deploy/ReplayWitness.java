@@ -62,7 +62,8 @@ final class ReplayWitness {
               .addFrontiersBuilder()
               .setRun(run.number())
               .setPositions(frontier.positions())
-              .setRank(frontier.kind().rank());
+              .setRank(frontier.kind().rank())
+              .addAllCalls(frontier.calls().stream().map(ReplayGuard.NextCall::call).toList());
         } else {
           report.addFailed(run.number());
         }

@@ -130,6 +130,8 @@ public final class JournalReplays {
         immediate = tryStart();
       } catch (RuntimeException e) {
         immediate = new ReplayResult.Inconclusive("the run could not be read: " + e);
+      } catch (Error e) {
+        immediate = ReplayResult.failedWith(e);
       }
       if (immediate != null) {
         finish(immediate);

@@ -433,8 +433,20 @@ public final class Runs {
         // Steps that wait for a permit, a thread or a worker move to the pause queue.
         hosts.values().stream()
             .filter(host -> host.info().type().equals(change.type()) && owns(host.info()))
-            .forEach(RunHost::onEffectsReleased);
+            .forEach(host -> {
+              host.onEffectsReleased();
+              host.checkDeadlineNow();
+            });
       }
+      case Applied.ChangeAccepted(String type) ->
+          hosts.values().stream()
+              .filter(host -> host.info().type().equals(type))
+              .filter(host ->
+                  liveView(host).problem() instanceof RunProblem problem
+                      && problem.kind() == RunProblem.Kind.DIVERGED)
+              .forEach(host -> {
+                var _ = host.unblock(true);
+              });
       case Applied.HolderHeartbeat heartbeat ->
           services.permits().enqueueEvent(heartbeat.holder(), heartbeat);
       case Applied.PermitDecision decision ->
@@ -812,7 +824,9 @@ public final class Runs {
     if (host == null) {
       return List.of();
     }
-    return liveView(host).activities(limit);
+    LiveRun live = liveView(host);
+    live.findHeldMessage();
+    return live.activities(limit);
   }
 
   /**

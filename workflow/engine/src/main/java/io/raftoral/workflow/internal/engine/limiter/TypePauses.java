@@ -1,7 +1,9 @@
 package io.raftoral.workflow.internal.engine.limiter;
 
 import io.raftoral.workflow.internal.engine.state.model.Applied;
+import io.raftoral.workflow.internal.engine.state.model.PausedTime;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import java.util.HashMap;
 import java.util.Map;
@@ -24,7 +26,11 @@ public final class TypePauses {
         var pause = queue.getPause();
         stored.put(
             pause.getType(),
-            new Applied.TypePaused(pause.getType(), pause.getSinceMs(), pause.getUntilMs()));
+            new Applied.TypePaused(
+                pause.getType(),
+                pause.getSinceMs(),
+                pause.getUntilMs(),
+                new PausedTime(pause.getBoundsMsList())));
       }
     });
     latest = stored;
@@ -34,6 +40,12 @@ public final class TypePauses {
     Map<String, Applied.TypePaused> changed = new HashMap<>(latest);
     changed.put(change.type(), change);
     latest = changed;
+  }
+
+  /** See {@link PausedTime#deadlineMs}. */
+  public long deadlineMs(RunInfo run, long nowMs) {
+    Applied.TypePaused pause = latest.get(run.type());
+    return (pause == null ? PausedTime.NONE : pause.pausedTime()).deadlineMs(run, nowMs);
   }
 
   public boolean isPaused(String type) {

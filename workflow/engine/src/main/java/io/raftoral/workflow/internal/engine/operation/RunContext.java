@@ -129,6 +129,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
     if (existing == null) {
       Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
       branch.scope().registerVariable(name, variable);
+      branch.incarnation().guard().onDeclared(name, initial);
       return variable;
     }
     boolean isCompatible =
@@ -173,7 +174,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
       TaskType<I, O> type, I input) {
     startMessages.onYield();
     return EffectCall.<O>ofTask(this, new RemoteBody.Call(type, input))
-        .withArguments(_ -> ArgumentFingerprints.ofTask(input));
+        .withArguments(code -> ArgumentFingerprints.ofValue(code, input));
   }
 
   @Override

@@ -49,10 +49,10 @@ final class AncestorDeadlines {
     }
     List<RunInfo> ancestors = ancestors();
     earliestDeadlineMs =
-        ancestors.stream().mapToLong(run -> run.origin().deadlineMs()).min().orElse(RunHead.NEVER);
+        ancestors.stream().mapToLong(run -> deadlineMs(run)).min().orElse(RunHead.NEVER);
     boolean overdue =
         ancestors.stream()
-            .anyMatch(run -> nowMs >= run.origin().deadlineMs() && isAboutToTimeOut(run));
+            .anyMatch(run -> nowMs >= deadlineMs(run) && isAboutToTimeOut(run));
     if (!overdue) {
       waitingSinceMs = UNKNOWN;
       // The store can be ahead of this replica's notifications.
@@ -84,6 +84,10 @@ final class AncestorDeadlines {
             : null;
     RunInfo newest = first == null ? null : reader.info(first.workflowId());
     return newest != null && newest.isParentOf(child) ? newest : null;
+  }
+
+  private long deadlineMs(RunInfo run) {
+    return services.permits().pauses().deadlineMs(run, services.clock().nowMs());
   }
 
   private boolean isAboutToTimeOut(RunInfo ancestor) {

@@ -413,6 +413,7 @@ public final class BranchJournal {
     }
     JournalEntry entry = unseal(reader.next());
     replayedEntryMs = entry.timeMs();
+    branch.incarnation().guard().changedValues.onEntryReplayed(entry.tag().notes(), entry.timeMs());
     compare(operation, entry);
     if (!(entry.outcome() instanceof Outcome.Received)
         && (branch.scope().runningHandler == null || branch.scope().isHandler())) {
@@ -619,7 +620,7 @@ public final class BranchJournal {
   EntryNotes takeNotes() {
     EntryNotes notes = branch.sagas().withCompensation(nextNotes);
     nextNotes = EntryNotes.getDefaultInstance();
-    return writer.warnings().moveTo(notes);
+    return writer.warnings().moveTo(branch.incarnation().guard().changedValues.addConstants(notes));
   }
 
   public EntryNotes lastNotes() {

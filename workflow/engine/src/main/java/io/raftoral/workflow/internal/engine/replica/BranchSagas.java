@@ -251,7 +251,7 @@ public final class BranchSagas {
         throw continuation;
       }
       if (!branch.scope().belongsToHandler()
-          && branch.journal().operationStartMs() >= host.info().origin().deadlineMs()) {
+          && branch.journal().operationStartMs() >= host.deadlineMs()) {
         branch.incarnation().markCutShort();
       }
       throw failed;

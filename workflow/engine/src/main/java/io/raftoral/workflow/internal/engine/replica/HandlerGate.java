@@ -4,6 +4,7 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
+import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,7 +43,7 @@ public final class HandlerGate {
   /** An update that was handled while the main code compensated, if that has not waited since. */
   private volatile @Nullable String handledWhileCompensating;
 
-  /** The oldest message that the owner has found behind the closed gate, or null. */
+  /** The oldest message that was last found behind the closed gate, or null. */
   private volatile @Nullable String heldMessage;
 
   /** Whether a saga of the main code has begun to compensate for the run's cancellation. */
@@ -63,6 +64,18 @@ public final class HandlerGate {
 
   public void setHeldMessage(@Nullable String name) {
     heldMessage = name;
+  }
+
+  /** Does on a shadow what the owner does when it polls. Reads the store, without the lock. */
+  void findHeldMessage() {
+    RunHost host = incarnation.host();
+    if (unwinding != null && !host.isActive()) {
+      Outcome.InboxEntry held =
+          incarnation
+              .inbox()
+              .find(host.lastVisibleSignal(), main().scope().handledNames(), _ -> true);
+      heldMessage = held == null ? null : held.name();
+    }
   }
 
   /** Explains why a wait for a child may never end; empty unless a message is held back. */

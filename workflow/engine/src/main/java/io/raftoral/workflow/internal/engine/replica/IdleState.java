@@ -92,7 +92,7 @@ public record IdleState(
     long untilMs =
         host.isTimedOut() && isUnlimited
             ? Math.min(waiting.untilMs(), host.cleanupWarningDueMs())
-            : Math.min(waiting.untilMs(), host.info().origin().deadlineMs());
+            : Math.min(waiting.untilMs(), host.deadlineMs());
     long idleNanos = services.runtime().nanoTime() - waiting.sinceNanos();
     return untilMs - services.clock().nowMs() < minSleepMs
         ? null

@@ -49,7 +49,7 @@ public final class Incarnation {
   private final RunServices services;
   private final long number;
   private final RunProgram.Execution execution;
-  private final ReplayGuard guard = new ReplayGuard(this);
+  private final ReplayGuard guard;
   private final HandlerGate handlerGate = new HandlerGate(this);
 
   /**
@@ -137,6 +137,7 @@ public final class Incarnation {
     this.host = host;
     this.services = services;
     this.number = number;
+    guard = new ReplayGuard(this, host.info(), services);
     ledger = new WorkLedger(new LedgerJournal(), services.reader(), host.info());
     execution = host.code().newExecution(this, host);
   }
@@ -328,7 +329,9 @@ public final class Incarnation {
   void openSaga(Branch branch) {
     branch.parkUntil(() -> {
       boolean allowed = host.allowsSaga();
-      openSagas += allowed ? 1 : 0;
+      if (allowed) {
+        guard.changedValues.onOpenSagasChanged(++openSagas);
+      }
       return allowed;
     });
   }
@@ -336,7 +339,7 @@ public final class Incarnation {
   /** Unregisters a saga that has ended. */
   void closeSaga() {
     try (ShortLock _ = host.hold()) {
-      openSagas--;
+      guard.changedValues.onOpenSagasChanged(--openSagas);
       if (Invariants.ENABLED) {
         host.checkInvariant(openSagas >= 0, "only an open saga is closed");
       }

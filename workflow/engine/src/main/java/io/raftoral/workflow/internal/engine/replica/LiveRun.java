@@ -66,6 +66,17 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         || activities.stream().map(RunActivity::kind).anyMatch(List.of("effect", "code")::contains);
   }
 
+  /** Lets {@link #activities} name a message that is held back. May read the store. */
+  public void findHeldMessage() {
+    Incarnation incarnation;
+    try (ShortLock _ = host.hold()) {
+      incarnation = host.incarnation();
+    }
+    if (incarnation != null) {
+      incarnation.handlerGate().findHeldMessage();
+    }
+  }
+
   /** A busy thread and its activity. */
   private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
 

@@ -1,9 +1,16 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import com.google.protobuf.ByteString;
+import io.raftoral.proto.v1.ClientProto.Replayed;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.internal.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
+import java.lang.ref.SoftReference;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +20,12 @@ import org.jspecify.annotations.Nullable;
  * {@link Incarnation} has one guard. Thread-safe.
  */
 public final class ReplayGuard {
+  /** How many calls in flight are compared with another build's. */
+  private static final int MAX_NEXT_CALLS = 16;
+
   private final Incarnation incarnation;
+  private final RunServices services;
+  final ChangedValues changedValues;
 
   /** Created at the first mismatch, since most runs have none. Written under the run's lock. */
   private volatile @Nullable CallAlignment alignment;
@@ -25,8 +37,19 @@ public final class ReplayGuard {
    *
    * @param positions the number of replayed positions in all branches
    * @param action completes the sentence "the code ..."
+   * @param calls the side effects that the branches call next, which may be in flight
    */
-  public record Frontier(Kind kind, long positions, String action) {
+  public record Frontier(Kind kind, long positions, String action, List<NextCall> calls) {
+    public Frontier(Kind kind, long positions, String action) {
+      this(kind, positions, action, List.of());
+    }
+
+    /** Whether another call would get the operation key of one that another build makes here. */
+    public boolean displacesAny(List<Replayed.Call> others) {
+      return others.stream()
+          .anyMatch(other -> calls.stream().anyMatch(own -> own.displaces(other)));
+    }
+
     /**
      * The kinds of next step, in ascending order of their impact on the run. Nodes send each other
      * the ranks.
@@ -53,8 +76,30 @@ public final class ReplayGuard {
     }
   }
 
-  ReplayGuard(Incarnation incarnation) {
+  /**
+   * A side effect that the journal does not have yet.
+   *
+   * @param arguments empty if they are not compared. They may be large, and the check keeps many
+   */
+  public record NextCall(
+      Replayed.Call call, SoftReference<@Nullable ArgumentFingerprints> arguments) {
+    private boolean displaces(Replayed.Call other) {
+      return call.getBranch().equals(other.getBranch())
+          && (!call.getEffect().equals(other.getEffect())
+              || (arguments.get() instanceof ArgumentFingerprints own
+                  && own.isChangedSince(other.getArguments().toByteArray())));
+    }
+  }
+
+  ReplayGuard(Incarnation incarnation, RunInfo info, RunServices services) {
     this.incarnation = incarnation;
+    this.services = services;
+    changedValues = new ChangedValues(info, services);
+  }
+
+  /** Called on the branch's thread when the code has declared a variable. */
+  public void onDeclared(String variable, @Nullable Object initial) {
+    changedValues.onDeclared(variable, initial);
   }
 
   /**
@@ -65,6 +110,12 @@ public final class ReplayGuard {
         && effect.arguments() != null
         && recorded instanceof Outcome.EffectDone done
         && effect.arguments().differsFrom(done.arguments())) {
+      changedValues.compare(
+          effect.name(),
+          "an argument of step " + effect.name(),
+          effect.arguments(),
+          done.arguments(),
+          branch.journal().replayedEntryMs());
       blockIfPresent(
           branch,
           alignment()
@@ -129,6 +180,7 @@ public final class ReplayGuard {
   public Frontier frontier() {
     long positions = incarnation.positionCount();
     Frontier frontier = new Frontier(Frontier.Kind.WAITS, positions, "waits");
+    List<NextCall> calls = new ArrayList<>();
     for (Branch branch : incarnation.branches()) {
       Operation next = branch.currentOperation();
       RunProblem deferred = branch.isFinished() ? null : branch.journal().blocker().deferred();
@@ -145,11 +197,15 @@ public final class ReplayGuard {
       if (failure != null) {
         return new Frontier(Frontier.Kind.THROWS, positions, "throws " + failure);
       }
+      if (next instanceof Operation.Effect effect && calls.size() < MAX_NEXT_CALLS) {
+        calls.add(nextCall(branch, effect));
+      }
       frontier =
           new Frontier(
               Frontier.Kind.PROCEEDS,
               positions,
-              "continues with " + (next == null ? "a new step" : next.describe()));
+              "continues with " + (next == null ? "a new step" : next.describe()),
+              List.copyOf(calls));
     }
     Outcome.Ended endOutcome = end;
     return endOutcome == null
@@ -159,11 +215,27 @@ public final class ReplayGuard {
 
   private @Nullable RunProblem checkNewStep(Branch branch, @Nullable Operation operation) {
     CallAlignment calls = alignment;
-    return calls != null
-            && operation instanceof Operation.Effect effect
-            && effect.arguments() != null
-        ? calls.onUnrecordedCall(effect.name(), effect.arguments(), branch.journal().position() + 1)
-        : null;
+    RunProblem moved =
+        calls != null && operation instanceof Operation.Effect effect && effect.arguments() != null
+            ? calls.onUnrecordedCall(
+                effect.name(), effect.arguments(), branch.journal().position() + 1)
+            : null;
+    return moved != null || end != null ? moved : changedValues.problem();
+  }
+
+  private NextCall nextCall(Branch branch, Operation.Effect effect) {
+    ArgumentFingerprints arguments = effect.arguments();
+    Replayed.Call.Builder call =
+        Replayed.Call.newBuilder().setBranch(branch.path().label()).setEffect(effect.name());
+    if (arguments != null) {
+      call.setArguments(ByteString.copyFrom(arguments.prints()));
+    }
+    boolean isAccepted =
+        services
+            .capabilities()
+            .deployments()
+            .isAccepted(incarnation.host().info(), effect.name(), services.clock().nowMs());
+    return new NextCall(call.build(), new SoftReference<>(isAccepted ? null : arguments));
   }
 
   private CallAlignment alignment() {

@@ -22,6 +22,15 @@ public sealed interface ReplayResult {
   /** There is nothing to replay: the run was deleted, or its type runs only on other nodes. */
   record Skipped() implements ReplayResult {}
 
+  /** An error proves nothing, so its subject counts as blocked until a repeated check succeeds. */
+  static ReplayResult failedWith(Error error) {
+    // The error's message may quote a value.
+    return new Blocked(
+        RunProblem.of(
+            RunProblem.Kind.ENGINE_FAILURE,
+            "the check failed with " + error.getClass().getName() + ", and is repeated"));
+  }
+
   /** Returns null while the replica is still replaying. */
   static @Nullable ReplayResult of(RunHost host) {
     try (ShortLock _ = host.hold()) {

@@ -394,7 +394,7 @@ public final class Residency implements RunMemory.Resident {
 
   private boolean trySuspend(Incarnation incarnation) {
     // When the run times out, only its threads know whether it has a saga to compensate.
-    long deadlineMs = host.isTimedOut() ? RunHead.NEVER : host.info().origin().deadlineMs();
+    long deadlineMs = host.isTimedOut() ? RunHead.NEVER : host.deadlineMs();
     IdleWait waiting = incarnation.idleWait(deadlineMs);
     if (waiting.untilMs() <= services.clock().nowMs()) {
       return false;

@@ -105,7 +105,7 @@ final class RunDeadline {
   }
 
   private void awaitDeadline() {
-    scheduleCheckAt(info.origin().deadlineMs());
+    scheduleCheckAt(host.deadlineMs());
     awaitsDeadline = true;
   }
 
@@ -119,7 +119,7 @@ final class RunDeadline {
   /** Restarts an overdue run's time to compensate, and enforces its timeout without delay. */
   void onUnblocked() {
     long nowMs = services.clock().nowMs();
-    if (nowMs >= info.origin().deadlineMs() && mayNeedCompensation()) {
+    if (nowMs >= host.deadlineMs() && mayNeedCompensation()) {
       delayedUntilMs = nowMs;
       if (!host.isTimedOut()) {
         watch();
@@ -163,7 +163,7 @@ final class RunDeadline {
    * @return false if {@code interrupted} ended the wait
    */
   boolean awaitIfOverdue(Branch branch, Operation operation, BooleanSupplier interrupted) {
-    if (!isExternal(operation) || services.clock().nowMs() < info.origin().deadlineMs()) {
+    if (!isExternal(operation) || services.clock().nowMs() < host.deadlineMs()) {
       return true;
     }
     host.checkDeadlineNow();
@@ -236,7 +236,7 @@ final class RunDeadline {
   /** When a run that is still cleaning up needs a warning. It must not sleep past that time. */
   long warningDueMs() {
     return host.isTimedOut() && !hasOverdueWarning
-        ? host.requests().compensationStartMs(info.origin().deadlineMs())
+        ? host.requests().compensationStartMs(host.deadlineMs())
             + DeadlineFacts.COMPENSATION_TIMEOUT_MS
         : RunHead.NEVER;
   }
@@ -331,7 +331,7 @@ final class RunDeadline {
   }
 
   private DeadlineFacts collectFacts(long nowMs) {
-    long deadlineMs = info.origin().deadlineMs();
+    long deadlineMs = host.deadlineMs();
     return new DeadlineFacts(
         nowMs,
         deadlineMs,

@@ -771,7 +771,7 @@ public final class RunHost implements GuardedRun {
   }
 
   /** See {@link RunDeadline#checkNow}. Takes the lock. */
-  void checkDeadlineNow() {
+  public void checkDeadlineNow() {
     try (ShortLock _ = lock.hold()) {
       if (deadline != null) {
         deadline.checkNow();
@@ -1101,6 +1101,13 @@ public final class RunHost implements GuardedRun {
       }
       return true;
     }
+  }
+
+  /** When the run times out. The pauses of its type do not count. */
+  long deadlineMs() {
+    return info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE
+        ? RunInfo.Origin.NO_DEADLINE
+        : services.permits().pauses().deadlineMs(info, services.clock().nowMs());
   }
 
   /** Whether an effect would be lost or repeated if another process took over the run now. */

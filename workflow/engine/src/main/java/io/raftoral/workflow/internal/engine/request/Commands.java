@@ -207,6 +207,7 @@ final class Commands {
         yield new Command.ChangeQueue(clock.nowMs(), change);
       }
       case Request.PauseType pause -> pauseType(pause);
+      case Request.AcceptChange accept -> acceptChange(accept);
       case Request.CompleteStep step ->
           throw new IllegalArgumentException(step.shown() + " has no log command");
       case Request.ChangeMember change ->
@@ -242,6 +243,16 @@ final class Commands {
               + types.names());
     }
     return new Command.PauseType(clock.nowMs(), request);
+  }
+
+  private Command acceptChange(Request.AcceptChange request) {
+    checkName("the name of a change", request.name());
+    capabilities.requireFormat(Format.ELEVENTH, "accepting a change");
+    if (capabilities.deployments().newestAnnouncedVersion(request.type()) == 0) {
+      throw new RefusedException(
+          RefusedException.Code.UNKNOWN_TYPE, "no node has workflow type " + request.type());
+    }
+    return new Command.AcceptChange(clock.nowMs(), request);
   }
 
   private boolean isKnown(Request.Command request) {

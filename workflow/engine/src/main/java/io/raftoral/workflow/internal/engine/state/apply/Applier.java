@@ -344,7 +344,9 @@ public final class Applier {
       case Command.Cancel cancel -> signals.cancel(cancel);
       case Command.Expire expire -> {
         OpenRun run = writer.openRun(expire.slot(), expire.run());
+        long nowMs = writer.clockMs();
         if (run != null
+            && queues.pausedTime(run.info.type()).deadlineMs(run.info, nowMs) <= nowMs
             && (expire.epoch().equals(epoch(run))
                 || expire.epoch().isNone() && !writer.owners.isInEffect())) {
           signals.expire(expire);
@@ -361,6 +363,7 @@ public final class Applier {
       case Command.PutQueue put -> queues.put(put);
       case Command.ChangeQueue change -> queues.change(change);
       case Command.PauseType pause -> queues.pauseType(pause.request());
+      case Command.AcceptChange accept -> deployments.accept(accept.request());
       case Command.QueueDue due -> queues.applyDue(due);
       case Command.RequestPermit request -> queues.permits().applyRequest(request);
       case Command.ReleasePermits release ->

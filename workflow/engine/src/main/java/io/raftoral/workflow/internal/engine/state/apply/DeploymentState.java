@@ -1,16 +1,23 @@
 package io.raftoral.workflow.internal.engine.state.apply;
 
+import io.raftoral.proto.v1.WorkflowProto.AcceptedChanges;
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.workflow.internal.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.internal.engine.state.codec.RolloutCodec;
 import io.raftoral.workflow.internal.engine.state.model.Announcement;
+import io.raftoral.workflow.internal.engine.state.model.Applied;
 import io.raftoral.workflow.internal.engine.state.model.Build;
 import io.raftoral.workflow.internal.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.internal.engine.state.model.ExportProgress;
 import io.raftoral.workflow.internal.engine.state.model.OldLogRule;
 import io.raftoral.workflow.internal.engine.state.model.Rollouts;
+import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.TypeTrait;
 import io.raftoral.workflow.internal.engine.state.store.StateWriter;
+import io.raftoral.workflow.internal.wire.Request;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * change.
  */
 public final class DeploymentState {
+  /** Part of the state machine: it must be the same on every node. */
+  private static final int MAX_ACCEPTED_CHANGES = 256;
+
   private final StateWriter writer;
   private final SchemaState schemas;
   private final SortedMap<Long, NodeTypes> announcements = new TreeMap<>();
@@ -30,7 +40,8 @@ public final class DeploymentState {
    * thread could read a later journal entry but still see the previous snapshot. It would treat a
    * version marker as inactive that a later replay finds active.
    */
-  private volatile Snapshot snapshot = new Snapshot(List.of(), null, SchemaState.Schemas.NONE);
+  private volatile Snapshot snapshot =
+      new Snapshot(List.of(), null, SchemaState.Schemas.NONE, List.of());
 
   /** A node and the build that it announced last. */
   public record Member(long node, String name, Build build) {}
@@ -42,7 +53,10 @@ public final class DeploymentState {
    * @param rollouts null before format 4
    */
   public record Snapshot(
-      List<Member> members, @Nullable Rollouts rollouts, SchemaState.Schemas schemas) {}
+      List<Member> members,
+      @Nullable Rollouts rollouts,
+      SchemaState.Schemas schemas,
+      List<AcceptedChanges.Change> accepted) {}
 
   DeploymentState(StateWriter writer) {
     this.writer = writer;
@@ -61,11 +75,15 @@ public final class DeploymentState {
     configuration = writer.meta.applied().confState();
     updateTypeTraits();
     byte[] stored = writer.get(writer.keys.rollouts());
+    byte[] accepted = writer.get(writer.keys.acceptedChanges());
     snapshot =
         new Snapshot(
             members(),
             stored == null ? null : RolloutCodec.decode(stored),
-            schemas.snapshot(members()));
+            schemas.snapshot(members()),
+            accepted == null
+                ? List.of()
+                : RecordCodec.parse(AcceptedChanges.parser(), accepted).getChangesList());
   }
 
   void onAnnounced(NodeTypes node) {
@@ -78,7 +96,40 @@ public final class DeploymentState {
     update();
   }
 
+  void accept(Request.AcceptChange request) {
+    List<AcceptedChanges.Change> accepted = new ArrayList<>(snapshot.accepted);
+    accepted.removeIf(
+        each -> each.getType().equals(request.type()) && each.getName().equals(request.name()));
+    accepted.add(
+        AcceptedChanges.Change.newBuilder()
+            .setType(request.type())
+            .setName(request.name())
+            .setUntilMs(RunHead.NEVER)
+            .build());
+    update(accepted.subList(Math.max(0, accepted.size() - MAX_ACCEPTED_CHANGES), accepted.size()));
+    writer.events.add(new Applied.ChangeAccepted(request.type()));
+    writer.events.add(
+        new Applied.RequestHandled(
+            request.type(), request.requestId(), Applied.RequestStatus.ACCEPTED));
+  }
+
+  /** An acceptance also covers what the old code records until the rollout is complete. */
+  private AcceptedChanges.Change closeIfDeployed(AcceptedChanges.Change change, Rollouts rollouts) {
+    boolean isRollingOut =
+        rollouts.types().entrySet().stream()
+            .anyMatch(each ->
+                each.getKey().type().equals(change.getType())
+                    && each.getValue().codeSince() == null);
+    return isRollingOut || change.getUntilMs() != RunHead.NEVER
+        ? change
+        : change.toBuilder().setUntilMs(writer.clockMs()).build();
+  }
+
   void update() {
+    update(snapshot.accepted);
+  }
+
+  private void update(List<AcceptedChanges.Change> changes) {
     updateTypeTraits();
     List<Member> members = members();
     Rollouts before = snapshot.rollouts;
@@ -103,7 +154,15 @@ public final class DeploymentState {
                 announcements.values().stream().filter(each -> isMember(each.node()))));
       }
     }
-    snapshot = new Snapshot(members, after, schemas.snapshot(members));
+    Rollouts rollouts = Objects.requireNonNullElse(after, Rollouts.NONE);
+    List<AcceptedChanges.Change> accepted =
+        changes.stream().map(each -> closeIfDeployed(each, rollouts)).toList();
+    if (!accepted.equals(snapshot.accepted)) {
+      writer.put(
+          writer.keys.acceptedChanges(),
+          AcceptedChanges.newBuilder().addAllChanges(accepted).build().toByteArray());
+    }
+    snapshot = new Snapshot(members, after, schemas.snapshot(members), accepted);
   }
 
   private void updateTypeTraits() {

@@ -202,6 +202,7 @@ public final class CommandCodec {
       case Command.PutQueue put -> builder.setPutQueue(QueueCodec.encode(put.request()));
       case Command.ChangeQueue change ->
           builder.setChangeQueue(QueueCodec.encode(change.request()));
+      case Command.AcceptChange c -> builder.setAcceptChange(WireCodec.encode(c.request()));
       case Command.PauseType pause -> builder.setPauseType(QueueCodec.encode(pause.request()));
       case Command.QueueDue due ->
           builder.setQueueDue(WorkflowProto.QueueDue.newBuilder().addAllNames(due.names()));

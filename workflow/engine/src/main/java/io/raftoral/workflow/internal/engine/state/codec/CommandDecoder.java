@@ -63,6 +63,8 @@ final class CommandDecoder {
       case PUT_QUEUE -> new Command.PutQueue(timeMs, QueueCodec.decode(command.getPutQueue()));
       case CHANGE_QUEUE ->
           new Command.ChangeQueue(timeMs, QueueCodec.decode(command.getChangeQueue()));
+      case ACCEPT_CHANGE ->
+          new Command.AcceptChange(timeMs, WireCodec.decode(command.getAcceptChange()));
       case PAUSE_TYPE -> new Command.PauseType(timeMs, QueueCodec.decode(command.getPauseType()));
       case ASK_PLACE -> requestPermit(timeMs, command.getAskPlace());
       case RETURN_PLACE ->

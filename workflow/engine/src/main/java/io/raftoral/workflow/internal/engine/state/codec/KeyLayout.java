@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 slot:2 'Z' wake:8 run:8                              empty: index of sleeping runs
  * group:8 0xFFFF 'A'                                           Owners: the owner table
  * group:8 0xFFFF 'B'                                           Rollouts: since when all members have had their code
+ * group:8 0xFFFF 'B' 0                                         AcceptedChanges
  * group:8 0xFFFF 'C' schedule's id                             Schedule
  * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
  * group:8 0xFFFF 'F'                                           the expiry index: see {@link ExpiryKeys}
@@ -173,6 +174,10 @@ public final class KeyLayout {
 
   public byte[] rollouts() {
     return slotKey(GROUP_SLOT, ROLLOUTS, 0).array();
+  }
+
+  public byte[] acceptedChanges() {
+    return allocateKey(GROUP_SLOT, ROLLOUTS, 1);
   }
 
   public byte[] schemaHistory(String type) {

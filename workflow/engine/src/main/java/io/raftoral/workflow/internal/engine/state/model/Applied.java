@@ -222,7 +222,11 @@ public sealed interface Applied {
    * @param sinceMs when it was paused
    * @param untilMs when it was resumed; {@link RunHead#NEVER} while it is paused
    */
-  record TypePaused(String type, long sinceMs, long untilMs) implements Applied {}
+  record TypePaused(String type, long sinceMs, long untilMs, PausedTime pausedTime)
+      implements Applied {}
+
+  /** An operator has accepted a change of a workflow type's code. */
+  record ChangeAccepted(String type) implements Applied {}
 
   /**
    * A process lost permits and queue positions because its heartbeat timed out.

@@ -597,6 +597,9 @@ public sealed interface Command {
   /** Pauses or resumes the side effects of a workflow type. */
   record PauseType(long timeMs, Request.PauseType request) implements Command {}
 
+  /** Accepts a change that would block open runs. Since format 11. */
+  record AcceptChange(long timeMs, Request.AcceptChange request) implements Command {}
+
   /** Advances the clock for queues that may now be able to dispatch. */
   record QueueDue(long timeMs, List<String> names) implements Command {}
 

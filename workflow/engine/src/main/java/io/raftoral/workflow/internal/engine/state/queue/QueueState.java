@@ -7,11 +7,13 @@ import io.raftoral.workflow.internal.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.internal.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.internal.engine.state.model.Applied;
 import io.raftoral.workflow.internal.engine.state.model.Command;
+import io.raftoral.workflow.internal.engine.state.model.PausedTime;
 import io.raftoral.workflow.internal.engine.state.model.PermitReuse;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.OpenRun;
 import io.raftoral.workflow.internal.engine.state.store.StateWriter;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.PauseQueues;
 import io.raftoral.workflow.internal.wire.Request;
 import java.nio.ByteBuffer;
@@ -292,20 +294,34 @@ public final class QueueState {
     if (queue != null && queue.paused == request.resume()) {
       queue.paused = !request.resume();
       WorkflowProto.Queue.Pause previous = queue.typePause;
+      PausedTime pausedTime =
+          writer.meta.format() < Format.ELEVENTH
+              ? PausedTime.NONE
+              : pausedTime(request.type()).with(queue.paused, writer.clockMs());
       queue.typePause =
           WorkflowProto.Queue.Pause.newBuilder()
               .setType(request.type())
               .setSinceMs(
                   queue.paused || previous == null ? writer.clockMs() : previous.getSinceMs())
               .setUntilMs(queue.paused ? RunHead.NEVER : writer.clockMs())
+              .addAllBoundsMs(pausedTime.boundsMs())
               .build();
       writer.events.add(
           new Applied.TypePaused(
-              request.type(), queue.typePause.getSinceMs(), queue.typePause.getUntilMs()));
+              request.type(),
+              queue.typePause.getSinceMs(),
+              queue.typePause.getUntilMs(),
+              pausedTime));
       scheduleDispatch(queue);
       status = Applied.RequestStatus.ACCEPTED;
     }
     writer.events.add(new Applied.RequestHandled(request.type(), request.requestId(), status));
+  }
+
+  public PausedTime pausedTime(String type) {
+    LiveQueue queue = queues.get(PauseQueues.nameOf(type));
+    WorkflowProto.Queue.Pause pause = queue == null ? null : queue.typePause;
+    return pause == null ? PausedTime.NONE : new PausedTime(pause.getBoundsMsList());
   }
 
   /** Whether the change is already in effect. A client retries a request if it gets no response. */
