@@ -33,7 +33,7 @@ cd "$WORK"
 repository=$("$HERE/../maven-repository")
 maven() { "$ROOT/mvnw" -B -q -Dmaven.repo.local="$WORK/repository" -Dmaven.repo.local.tail="$repository" "$@"; }
 (cd "$ROOT"; maven -Dquick -DskipTests -Dmaven.javadoc.skip -pl tools,integrations/spring-boot-starter,integrations/spring-boot-starter-test -am install)
-rm -rf certs; RAFTORAL_NO_BUILD=1 "$ROOT/raftoral" certs --out certs --cluster shop --nodes shop-0,shop-1,shop-2,shop-3,shop-4
+rm -rf certs; RAFTORAL_NO_BUILD=1 "$ROOT/raftoral" certs --out certs --cluster shop --client client --client operator --nodes shop-0,shop-1,shop-2,shop-3,shop-4
 rm -rf shop variant; cp -r "$ROOT/examples/services/shop" shop
 maven -f shop/pom.xml -Dmaven.test.skip=true package
 cp shop/target/shop.jar shop-1.jar

@@ -125,6 +125,14 @@ def await_ready(count, tag):
     until(f"{count} nodes of build {tag} are ready", ready)
 
 
+def resume_workflows():
+    """Ends the hold of a restored cluster, which the workers' certificate must not be able to do."""
+    resume = (f"RAFTORAL_NO_BUILD=1 {ROOT}/raftoral recovery resume --all --allow-overdue"
+              f" --peers {pods()['shop-0'].ip}:7101 --tls {WORK}/certs")
+    assert "not authorized" in (output := sh(resume, False)), output
+    sh(resume + " --tls-name operator")
+
+
 def await_voters(count):
     def voters():
         output = sh(f"RAFTORAL_NO_BUILD=1 {ROOT}/raftoral cluster status --json --peers {pods()['shop-0'].ip}:7101 --tls {WORK}/certs", None)

@@ -7,7 +7,7 @@ import threading
 import traceback
 
 from cluster import (WAIT, WORK, actuator, api, await_ready, await_voters, call, has_meter, install, leader, log, lose_volumes, pods,
-                     processes, record, say, sh, until, upgrade, volume)
+                     processes, record, resume_workflows, say, sh, until, upgrade, volume)
 from orders import Orders
 
 
@@ -169,6 +169,7 @@ def install_and_back_up(count, settings=""):
 
 def assert_restored(orders, count):
     await_ready(count, "2")
+    resume_workflows()
     orders.audit()
     assert orders.status("hold") == (200, "PAID")
     assert (found := orders.status("unsaved"))[0] == 404, found
@@ -182,7 +183,7 @@ def uninstall(claims="-l app.kubernetes.io/instance=shop"):
 def main():
     threading.Thread(target=record, daemon=True).start()
     sh(f"cd {WORK}; kubectl create secret generic shop-tls --from-file=certs/ca.pem"
-       " $(for file in certs/{shop-?,client}.{pem,key}; do echo --from-file=$file; done)")
+       " $(for file in certs/{shop-?,client,operator}.{pem,key}; do echo --from-file=$file; done)")
     for index, name in enumerate(sys.argv[4:]):
         if index:
             uninstall("--all")

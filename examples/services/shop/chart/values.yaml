@@ -11,10 +11,13 @@ image:
 
 # Set either secretName or insecure.
 tls:
-  # An existing Secret with ca.pem, client.pem, client.key, and NAME.pem and NAME.key for each node.
+  # An existing Secret with ca.pem, and NAME.pem and NAME.key for each node, for "client" and for "operator".
   secretName: ""
   # Whether that Secret also has raftoral-identities, which maps existing certificates (see docs/tls.md).
   identities: false
+  # Further lines of the access file, such as "operator certificate mia" (see docs/access.md).
+  # The certificate "client", which the workers use, has the roles starter, reader and worker.
+  access: []
   # Uses plaintext. Anyone who can reach the node port can then impersonate a member.
   insecure: false
 
@@ -87,16 +90,15 @@ backup:
 
 restore:
   # A file on the backup volume. Setting or changing this replaces the cluster's state, once.
+  # The restored workflows are held until you resume them.
   from: ""
-  # Holds the restored workflows until you resume them. Recommended; set it together with "from".
-  hold: false
 
 # The jobs that change the members, take backups and request restores. They run in the nodes' image.
 jobs:
   # Where the image has Raftoral's jars, or a jar whose manifest lists them.
   classPath: /app/*
-  # The name of their certificate in tls.secretName.
-  certificate: client
+  # The name of their certificate in tls.secretName. It gets the operator role.
+  certificate: operator
   resources:
     requests: { cpu: 100m, memory: 512Mi }
     limits: { memory: 512Mi }

@@ -25,6 +25,9 @@
 - { name: RAFTORAL_AVOIDSLOWNODES, value: "true" }
 {{- end }}
 - { name: RAFTORAL_DATADIR, value: /data }
+{{- if include "shop.managesAccess" .root }}
+- { name: RAFTORAL_ACCESSFILE, value: /etc/raftoral-access/access }
+{{- end }}
 {{- /* A build that cannot replay the open runs stays unready, which stops the rollout. */}}
 - { name: RAFTORAL_REPLAYCHECK, value: enforce }
 - { name: RAFTORAL_SHUTDOWN_DRAINTIMEOUT, value: "{{ $values.shutdown.sideEffectsSeconds }}s" }

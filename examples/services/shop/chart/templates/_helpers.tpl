@@ -49,6 +49,15 @@ bootstrapped: {{ or $ready (eq (dig "data" "bootstrap" "" $cluster) "never") }}
 restoring: {{ and $exists (ne .Values.restore.from "") (ne .Values.restore.from (dig "data" "restoreFrom" "" $cluster)) }}
 {{- end }}
 
+{{/* Non-empty if the chart supplies the access file: with TLS, unless env names another. */}}
+{{- define "shop.managesAccess" -}}
+{{- $own := false -}}
+{{- range .Values.env -}}
+{{- $own = or $own (eq (replace "_" "" .name | upper) "RAFTORALACCESSFILE") -}}
+{{- end -}}
+{{- if and .Values.tls.secretName (not $own) }}true{{ end -}}
+{{- end }}
+
 {{/* The directory in which the restore job lists the nodes that have yet to restore. */}}
 {{- define "shop.restoreRequest" -}}
 /backups/{{ .Values.restore.from }}.restore.{{ .Release.Namespace }}.{{ .Release.Name }}

@@ -28,8 +28,8 @@ spec:
         - {{ $values.jobs.classPath | quote }}
         - io.raftoral.workflow.node.kubernetes.ChartJobs
         - {{ .job }}
-        {{- /* An image without the hold rejects this argument, but would ignore a variable. */}}
-        {{- if and (eq .job "restore") $values.restore.hold }}
+        {{- /* An image of 0.10.0 holds only with this argument. */}}
+        {{- if eq .job "restore" }}
         - --hold
         {{- end }}
       env:

@@ -2,6 +2,7 @@
 {{- define "shop.pod" -}}
 {{- $values := .root.Values -}}
 {{- $node := eq .role "node" -}}
+{{- $access := and $node (include "shop.managesAccess" .root) -}}
 {{- $own := ternary $values.nodes $values.workers $node -}}
 {{- /* The shutdown steps run in sequence. The last 15 s are for transferring leadership and closing. */ -}}
 {{- $tasks := and $node $values.workers.enabled | ternary 0 $values.shutdown.tasksSeconds -}}
@@ -61,6 +62,9 @@ spec:
         {{- if $values.tls.secretName }}
         - { name: tls, mountPath: /secrets/tls, readOnly: true }
         {{- end }}
+        {{- if $access }}
+        - { name: raftoral-access, mountPath: /etc/raftoral-access, readOnly: true }
+        {{- end }}
         {{- if $values.encryption.secretName }}
         - { name: encryption, mountPath: /secrets/encryption, readOnly: true }
         {{- end }}
@@ -74,6 +78,9 @@ spec:
     - { name: tmp, emptyDir: {} }
     {{- if and $node $values.restore.from }}
     - { name: backups, persistentVolumeClaim: { claimName: {{ $values.backup.claimName | quote }} } }
+    {{- end }}
+    {{- if $access }}
+    - { name: raftoral-access, configMap: { name: {{ .root.Release.Name }}-access } }
     {{- end }}
     {{- with $own.volumes }}
     {{- toYaml . | nindent 4 }}

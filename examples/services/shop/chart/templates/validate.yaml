@@ -8,6 +8,10 @@
 {{- fail "Set either tls.secretName, to use mutual TLS, or tls.insecure=true, to use plaintext." }}
 {{- end }}
 
+{{- if and .Values.tls.secretName (eq .Values.jobs.certificate "client") }}
+{{- fail "The jobs need the operator role, which workers and clients must not share. Add operator.pem and operator.key to the Secret (raftoral certs --client operator), and set jobs.certificate=operator." }}
+{{- end }}
+
 {{- with .Values.workers }}
 {{- if .enabled }}
 {{- if and (ne .autoscaler "none") (gt (int .minReplicas) (int .maxReplicas)) }}
@@ -43,7 +47,7 @@
 {{- end }}
 
 {{- range concat (.Values.nodes.volumes | default list) (.Values.workers.volumes | default list) }}
-{{- if has .name (list "data" "tmp" "tls" "encryption" "backups") }}
+{{- if has .name (list "data" "tmp" "tls" "encryption" "backups" "raftoral-access") }}
 {{- fail (printf "Rename the volume %s: the chart uses this name." .name) }}
 {{- end }}
 {{- end }}
