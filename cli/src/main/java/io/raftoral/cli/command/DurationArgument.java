@@ -10,19 +10,10 @@ public final class DurationArgument implements ITypeConverter<Duration> {
   /** Creates the converter. */
   public DurationArgument() {}
 
-  /** Like {@link Durations#parse}, but warns if months were probably meant. */
-  static Duration parse(String text) {
-    String warning = Durations.monthsWarning(text);
-    if (warning != null) {
-      System.err.println("warning: " + text + " " + warning);
-    }
-    return Durations.parse(text);
-  }
-
   @Override
   public Duration convert(String text) {
     try {
-      return parse(text);
+      return Durations.parse(text);
     } catch (IllegalArgumentException e) {
       throw new TypeConversionException(String.valueOf(e.getMessage()));
     }

@@ -6,6 +6,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.internal.base.Durations;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -127,7 +128,7 @@ final class PutQueueCommand implements Callable<Integer> {
       try {
         return new Rate(
             positive(Integer.parseInt(text.substring(0, Math.max(0, slash)))),
-            DurationArgument.parse(text.substring(slash + 1)));
+            Durations.parse(text.substring(slash + 1)));
       } catch (IllegalArgumentException malformed) {
         throw new TypeConversionException(
             "expected a count and a period, for example 200/1s, but got \"" + text + "\"");

@@ -1,5 +1,6 @@
 package io.raftoral.cli.command;
 
+import io.raftoral.workflow.internal.base.Durations;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
@@ -22,7 +23,7 @@ final class Times {
       return Instant.parse(text);
     } catch (DateTimeParseException noInstant) {
       try {
-        return Instant.now().minus(DurationArgument.parse(text));
+        return Instant.now().minus(Durations.parse(text));
       } catch (IllegalArgumentException noDuration) {
         throw new UsageException(
             option + ": \"" + text + "\" is not a valid time; use for example " + SYNTAX);

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators.AbstractSpliterator;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -74,12 +75,13 @@ public final class AnswerStream {
    * branches.
    *
    * <p>The text parts up to an {@link AnswerPart.Kind#END} form one response. Discard the text of
-   * an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives, or when the stream ends
-   * because the run failed. A response that the model does not stream arrives once it is complete.
+   * an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives. A response that the model does not stream arrives once it is complete.
    *
    * @return a stream that blocks while it waits for more parts, and must be read by a single thread
    * @throws RefusedException while the stream is read, with code {@code UNKNOWN_WORKFLOW}, if there
    *     is no such run
+   * @throws CancellationException while the stream is read, if the thread is interrupted, or the run
+   *     ends in the middle of a response
    */
   public static Stream<AnswerPart> of(RaftoralClient client, String id) {
     AnswerStream stream = new AnswerStream(client, id);
@@ -104,10 +106,13 @@ public final class AnswerStream {
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
-      return false;
+      throw new CancellationException("the answers of \"" + id + "\" are incomplete, because the thread that read them was interrupted");
     }
     AnswerPart part = parts.poll();
     if (part == null) {
+      if (!emittedText.isEmpty()) {
+        throw new CancellationException("workflow \"" + id + "\" has ended before the model's response was complete");
+      }
       return false;
     }
     action.accept(part);

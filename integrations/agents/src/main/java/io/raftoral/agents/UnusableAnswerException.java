@@ -3,8 +3,6 @@ package io.raftoral.agents;
 import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The provider responded, but the response must not be recorded as the model's answer. The attempt
@@ -30,6 +28,8 @@ public final class UnusableAnswerException extends RuntimeException {
           "prohibited_content",
           "spii");
 
+  private static final Set<String> OUTPUT_LIMIT = Set.of("length", "max_tokens");
+
   /** Finish reasons by which a provider reports its own failure in a successful HTTP response. */
   private static final Set<String> FAILED =
       Set.of(
@@ -39,8 +39,6 @@ public final class UnusableAnswerException extends RuntimeException {
           "malformed_tool_use",
           "malformed_model_output",
           "malformed_response");
-
-  private static final Logger LOG = LoggerFactory.getLogger(UnusableAnswerException.class);
 
   private final transient ModelAnswer answer;
   private final boolean retryable;
@@ -60,16 +58,22 @@ public final class UnusableAnswerException extends RuntimeException {
     return new UnusableAnswerException(answer, problem, false);
   }
 
+  /** Checks the answer to a request without a token limit. */
+  public static ModelAnswer requireComplete(ModelAnswer answer, boolean streamed) {
+    return requireComplete(answer, streamed, false);
+  }
+
   /**
-   * Returns the answer if it is complete. Text that a token limit or a content filter cut off is
-   * accepted: the provider ended it deliberately, and the caller can read the finish reason.
+   * Returns the answer if it is complete. Text that ends at the application's own token limit is
+   * accepted.
    *
    * @param streamed whether the answer was assembled from a stream, where only a finish reason
    *     shows that nothing is missing
+   * @param hasTokenLimit whether the application, and not its library, has limited the output
    * @throws UnusableAnswerException if the answer has no message, is truncated, or requests a tool
    *     call that was cut off
    */
-  public static ModelAnswer requireComplete(ModelAnswer answer, boolean streamed) {
+  public static ModelAnswer requireComplete(ModelAnswer answer, boolean streamed, boolean hasTokenLimit) {
     if (answer.messages().isEmpty()) {
       throw new UnusableAnswerException(answer, "has no choices", true);
     }
@@ -98,10 +102,13 @@ public final class UnusableAnswerException extends RuntimeException {
                   + message.tools().getLast().name()
                   + ", so no tool was called. Raise the output token limit or change the prompt, then restart the run");
         }
-        LOG.warn(
-            "The response of model {} was cut off with finish reason {}",
-            answer.displayName(),
-            message.finish());
+        if (!(hasTokenLimit && OUTPUT_LIMIT.contains(finish))) {
+          throw nonRetryable(
+              answer,
+              "was cut off with finish reason "
+                  + message.finish()
+                  + ". Change the prompt or the output token limit, then restart the run. Text that ends at a limit that you have set is accepted");
+        }
       }
     }
     return answer;

@@ -43,6 +43,7 @@ final class RecordedModel implements ChatModel {
   private static final LibraryValues VALUES =
       new LibraryValues(RecordedModel.class.getClassLoader());
   private static final String THINKING = "thinking";
+  private static final int ANTHROPIC_DEFAULT_LIMIT = 1024;
 
   static final LibraryRetries RETRIES =
       new LibraryRetries(
@@ -84,7 +85,9 @@ final class RecordedModel implements ChatModel {
       return response;
     }
     if (Workflow.isEffect()) {
-      return CountedModel.of(ChatModel.class, model, calls).chat(resolveMedia(request));
+      ChatResponse response = CountedModel.of(ChatModel.class, model, calls).chat(resolveMedia(request));
+      requireComplete(response, request, model);
+      return response;
     }
     throw new ServiceTool.ElsewhereException("the model");
   }
@@ -102,8 +105,25 @@ final class RecordedModel implements ChatModel {
         modelWithoutRetries instanceof StreamingModelAdapter streamingModel
             ? streamingModel.chat(request, chunkConsumer)
             : ModelCalls.countedByCaller(() -> modelWithoutRetries.chat(request));
+    return requireComplete(response, request, model);
+  }
+
+  private static ModelAnswer requireComplete(ChatResponse response, ChatRequest request, ChatModel model) {
     return UnusableAnswerException.requireComplete(
-        write(response, request.modelName()), modelWithoutRetries instanceof StreamingModelAdapter);
+        write(response, request.modelName()), model instanceof StreamingModelAdapter, hasTokenLimit(request, model));
+  }
+
+  /** Anthropic's models have a limit by default, and OpenAI's parameters have a second one. */
+  private static boolean hasTokenLimit(ChatRequest request, ChatModel model) {
+    Integer limit = request.maxOutputTokens();
+    if (limit != null) {
+      return model.provider() != ModelProvider.ANTHROPIC || limit != ANTHROPIC_DEFAULT_LIMIT;
+    }
+    try {
+      return request.parameters().getClass().getMethod("maxCompletionTokens").invoke(request.parameters()) != null;
+    } catch (ReflectiveOperationException otherProvider) {
+      return false;
+    }
   }
 
   /** Returns the messages since the model's last response, for display. */

@@ -9,7 +9,6 @@ import dev.langchain4j.model.chat.request.ChatRequestParameters;
 import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
 import io.raftoral.agents.ModelCalls;
-import io.raftoral.agents.UnusableAnswerException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -58,10 +57,7 @@ final class StreamingModelAdapter implements ChatModel {
   @Override
   public ChatResponse doChat(ChatRequest request) {
     try {
-      ChatResponse response = chat(request, ignored -> {});
-      UnusableAnswerException.requireComplete(
-          RecordedModel.write(response, request.modelName()), true);
-      return response;
+      return chat(request, ignored -> {});
     } catch (RuntimeException failed) {
       throw failed;
     } catch (Exception failed) {

@@ -5,6 +5,7 @@ import io.raftoral.proto.OwnerOnly;
 import io.raftoral.storage.ChecksummedText;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -78,6 +79,13 @@ final class IncomingRange {
       }
     }
     return ranges;
+  }
+
+  /** Whether a committed range is being installed, or its installation was interrupted. */
+  static boolean isInstalling(Path state) {
+    File[] ranges = parent(state).toFile().listFiles();
+    return ranges != null
+        && Stream.of(ranges).anyMatch(range -> new File(range, COMMIT_MARKER).exists());
   }
 
   private static IncomingRange read(Path directory) throws IOException {

@@ -115,9 +115,11 @@ public final class Inspector implements AutoCloseable {
       }
       Path statePath = DataDirectory.statePath(directory);
       String stateName = "state store " + statePath;
+      requireInstalled(statePath);
       RocksTable state =
           open(statePath, stateName, RocksTuning.forState(RocksStateStore.WRITE_BUFFER_BYTES));
       try {
+        requireInstalled(statePath);
         TableStateStore.check(state, stateName);
         return new Inspector(identity, logPath.toString(), log, stateName, state);
       } catch (Throwable e) {
@@ -127,6 +129,18 @@ public final class Inspector implements AutoCloseable {
     } catch (Throwable e) {
       log.files().close();
       throw e;
+    }
+  }
+
+  /** An installation deletes the old state before it adds the new one. */
+  private static void requireInstalled(Path state) {
+    if (IncomingRange.isInstalling(state)) {
+      throw new StorageException(
+          StorageException.Kind.LOCKED,
+          "the state in "
+              + state
+              + " is incomplete, because the node is installing a snapshot. Inspect it again"
+              + " afterwards. A stopped node finishes the installation when it starts");
     }
   }
 

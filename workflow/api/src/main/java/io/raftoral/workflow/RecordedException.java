@@ -52,6 +52,11 @@ public final class RecordedException extends Exception {
     return type;
   }
 
+  /** Returns the names of the original exception's superclasses, nearest first. */
+  public List<String> supertypes() {
+    return Collections.unmodifiableList(supertypes);
+  }
+
   /**
    * Returns the original exception's fields as JSON, by field name. A field that is too large or
    * not serializable has the value {@code {"raftoral.omitted":true}}, or the map is empty.

@@ -1,6 +1,8 @@
 package io.raftoral.workflow;
 
+import io.raftoral.workflow.internal.base.BulkCheckpoints;
 import io.raftoral.workflow.internal.base.InheritedVariables;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Collections;
@@ -8,6 +10,8 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  * growing map in an ordinary field, which replay rebuilds. Values must not be mutated in place, and
  * keys and values must survive a JSON round trip. Entries and iterators are read-only. Use the map
  * only on the workflow's own thread. Outside a run it behaves as an ordinary map.
- *
- * <p>Checkpoints are sorted by key, so clients, and queries that are not replayed, see that order.
- * Use a {@link ReplicatedList} if they need the insertion order.
  */
 public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   private final String name;
@@ -92,21 +93,35 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     }
   }
 
-  /** Returns a snapshot, which does not reflect later changes of the map. */
+  /** Returns a read-only view. An iterator keeps the entries that the map had at its creation. */
   @Override
   public Set<Map.Entry<K, V>> entrySet() {
-    Set<Map.Entry<K, V>> currentEntries = Collections.unmodifiableMap(entries()).entrySet();
+    if (Workflow.isRunning()
+        && !Workflow.isEffect()
+        && Workflow.context() instanceof BulkCheckpoints run
+        && !run.has(RecordedRule.MAP_ENTRY_VIEWS)) {
+      return currentEntries();
+    }
     return new AbstractSet<>() {
       @Override
       public Iterator<Map.Entry<K, V>> iterator() {
-        return currentEntries.iterator();
+        return currentEntries().iterator();
+      }
+
+      @Override
+      public Spliterator<Map.Entry<K, V>> spliterator() {
+        return Spliterators.spliterator(this, Spliterator.ORDERED | Spliterator.DISTINCT);
       }
 
       @Override
       public int size() {
-        return currentEntries.size();
+        return entries().size();
       }
     };
+  }
+
+  private Set<Map.Entry<K, V>> currentEntries() {
+    return Collections.unmodifiableMap(entries()).entrySet();
   }
 
   /**

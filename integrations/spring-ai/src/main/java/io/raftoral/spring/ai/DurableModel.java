@@ -26,10 +26,15 @@ final class DurableModel implements ChatModel {
     return RecordedResponses.restored(prompt, calls.media());
   }
 
-  /** Returns a prompt whose options name the model that is called, for pricing. */
+  /** Returns a prompt whose options name the model that is called, and have its token limit. */
   private Prompt withModelName(Prompt prompt) {
     boolean hasModelName = prompt.getOptions() != null && prompt.getOptions().getModel() != null;
-    return hasModelName ? prompt : new Prompt(prompt.getInstructions(), model.getOptions());
+    if (hasModelName) {
+      return prompt;
+    }
+    Integer limit = prompt.getOptions() == null ? null : prompt.getOptions().getMaxTokens();
+    ChatOptions options = model.getOptions();
+    return new Prompt(prompt.getInstructions(), limit == null ? options : options.mutate().maxTokens(limit).build());
   }
 
   private static boolean shouldCountUsage() {

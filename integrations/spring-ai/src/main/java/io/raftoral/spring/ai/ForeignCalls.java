@@ -9,6 +9,8 @@ import io.raftoral.agents.ModelCalls;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowInterceptor;
+import io.raftoral.workflow.internal.base.RecordedRule;
+import io.raftoral.workflow.internal.weave.RunOfFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -100,13 +102,18 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
 
   @Override
   public void onStart(Observation.Context context) {
-    if (context instanceof ChatModelObservationContext
-        && ModelCalls.areRecorded()
-        && !hasWarned.getAndSet(true)) {
-      LoggerFactory.getLogger(ForeignCalls.class)
-          .warn(
-              "Workflow \"{}\" makes a model call that is not durable, so every node and every replay repeats it. Call a model from a map, a list or another bean in a @SideEffect method, or wrap it with DurableChat.model",
-              Workflow.id());
+    if (context instanceof ChatModelObservationContext && ModelCalls.areRecorded()) {
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
+      String problem =
+          "workflow \""
+              + Workflow.id()
+              + "\" makes a model call that is not durable, so every node and every replay would repeat it. Call a model from a map, a list or another bean in a @SideEffect method, or wrap it with DurableChat.model";
+      if (Workflow.context() instanceof RunOfFormat run && run.has(RecordedRule.REJECTED_UNRECORDED_MODELS)) {
+        throw new IllegalStateException(problem);
+      }
+      if (!hasWarned.getAndSet(true)) {
+        LoggerFactory.getLogger(ForeignCalls.class).warn(problem);
+      }
     }
     EffectContext effect = ModelCalls.areCountedByCaller() ? null : effect(context);
     if (effect == null) {

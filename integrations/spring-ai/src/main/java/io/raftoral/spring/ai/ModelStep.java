@@ -3,7 +3,6 @@ package io.raftoral.spring.ai;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.ModelInput;
-import io.raftoral.agents.UnusableAnswerException;
 import io.raftoral.workflow.Workflow;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +58,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       }
       Consumer<ModelAnswer> usageRecorder = calls.askIn(Workflow.effect());
       ChatClientResponse response = chain.nextCall(resolveMedia(request));
-      usageRecorder.accept(RecordedResponses.write(requireResponse(response), request.prompt()));
+      countComplete(requireResponse(response), request.prompt(), false, usageRecorder);
       return response;
     }
     Prompt prompt = request.prompt();
@@ -133,7 +132,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   static ChatResponse counted(ModelCalls calls, Prompt prompt, Supplier<ChatResponse> call) {
     Consumer<ModelAnswer> usageRecorder = calls.askIn(Workflow.effect());
     ChatResponse response = call.get();
-    usageRecorder.accept(RecordedResponses.write(response, prompt));
+    countComplete(response, prompt, false, usageRecorder);
     return response;
   }
 
@@ -153,17 +152,18 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       return parts
           .doOnNext(part -> aggregator.add(response.apply(part)))
           .doOnComplete(() ->
-              countStreamed(RecordedResponses.write(aggregator.whole(), prompt), usageRecorder));
+              countComplete(aggregator.whole(), prompt, true, usageRecorder));
     });
   }
 
-  /** Fails a truncated stream, which counts against the budgets only if it reported its usage. */
-  private static void countStreamed(ModelAnswer answer, Consumer<ModelAnswer> usageRecorder) {
+  /** Fails a truncated response, which counts against the budgets only if it reported its usage. */
+  private static void countComplete(ChatResponse response, Prompt prompt, boolean streamed, Consumer<ModelAnswer> usageRecorder) {
+    ModelAnswer answer = RecordedResponses.write(response, prompt);
     if (answer.tokens().equals(ModelAnswer.Tokens.NONE)) {
-      usageRecorder.accept(UnusableAnswerException.requireComplete(answer, true));
+      usageRecorder.accept(RecordedResponses.requireComplete(answer, prompt, streamed));
     } else {
       usageRecorder.accept(answer);
-      UnusableAnswerException.requireComplete(answer, true);
+      RecordedResponses.requireComplete(answer, prompt, streamed);
     }
   }
 

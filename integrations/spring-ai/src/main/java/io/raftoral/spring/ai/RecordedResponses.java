@@ -5,6 +5,8 @@ import io.raftoral.agents.LibraryValues;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.UnusableAnswerException;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,10 +31,13 @@ import org.springframework.ai.chat.metadata.FinishReasonCategory;
 import org.springframework.ai.chat.metadata.Usage;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.model.Generation;
+import org.springframework.ai.chat.prompt.ChatOptions;
 import org.springframework.ai.chat.prompt.Prompt;
 import org.springframework.ai.content.Media;
 import org.springframework.ai.content.MediaContent;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.MimeType;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -54,13 +59,28 @@ final class RecordedResponses {
 
   private RecordedResponses() {}
 
+  /** See {@link UnusableAnswerException#requireComplete(ModelAnswer, boolean, boolean)}. */
+  static ModelAnswer requireComplete(ModelAnswer answer, Prompt prompt, boolean streamed) {
+    ChatOptions options = prompt.getOptions();
+    return UnusableAnswerException.requireComplete(answer, streamed, options != null && hasTokenLimit(options));
+  }
+
+  /** Anthropic's options have a limit by default, and OpenAI's have a second one. */
+  private static boolean hasTokenLimit(ChatOptions options) {
+    Field fallback = ReflectionUtils.findField(options.getClass(), "DEFAULT_MAX_TOKENS");
+    Method second = ClassUtils.getMethodIfAvailable(options.getClass(), "getMaxCompletionTokens");
+    Integer limit = options.getMaxTokens();
+    return limit != null && !(fallback != null && fallback.trySetAccessible() && limit.equals(ReflectionUtils.getField(fallback, null)))
+        || second != null && second.trySetAccessible() && ReflectionUtils.invokeMethod(second, options) != null;
+  }
+
   /**
    * Converts a response that is about to be recorded.
    *
    * @throws UnusableAnswerException if it is incomplete, or if recording it would lose data
    */
   static ModelAnswer writeComplete(ChatResponse response, Prompt prompt, boolean streamed) {
-    ModelAnswer answer = UnusableAnswerException.requireComplete(write(response, prompt), streamed);
+    ModelAnswer answer = requireComplete(write(response, prompt), prompt, streamed);
     for (Generation each : response.getResults()) {
       String problem = MessageSubclasses.problem(each.getOutput());
       if (problem != null) {

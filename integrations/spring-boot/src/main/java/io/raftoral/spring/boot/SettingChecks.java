@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot;
 
+import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.internal.base.Durations;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -47,6 +48,7 @@ final class SettingChecks {
   private final Map<ConfigurationPropertyName, Class<?>> propertyTypes = new LinkedHashMap<>();
 
   private final List<Pattern> elementDurations = new ArrayList<>();
+  private final List<String> ambiguous = new ArrayList<>();
   private final Environment environment;
 
   private SettingChecks(Environment environment) {
@@ -86,7 +88,11 @@ final class SettingChecks {
     }
   }
 
-  /** Returns a message for each problem. */
+  /**
+   * Returns a message for each misspelt property.
+   *
+   * @throws ConfigurationException if a duration is ambiguous
+   */
   static List<String> of(Environment environment) {
     SettingChecks checks = new SettingChecks(environment);
     List<String> problems = new ArrayList<>();
@@ -98,6 +104,9 @@ final class SettingChecks {
             .filter(ROOT_PREFIX::isAncestorOf)
             .forEach(name -> checks.check(source, name, isEnvironmentVariable, problems));
       }
+    }
+    if (!checks.ambiguous.isEmpty()) {
+      throw new ConfigurationException(String.join("; ", checks.ambiguous));
     }
     return problems;
   }
@@ -135,10 +144,10 @@ final class SettingChecks {
       String value = environment.resolvePlaceholders(String.valueOf(property.getValue()));
       String problem =
           value.strip().matches("[1-9]\\d*")
-              ? "has no unit, and means milliseconds: write one, as in 30s or 30d"
-              : Durations.monthsWarning(value);
+              ? "has no unit: write one, as in 30s or 30d"
+              : Durations.monthsProblem(value);
       if (problem != null) {
-        problems.add(name + "=" + value + origin + " " + problem);
+        ambiguous.add(name + "=" + value + origin + " " + problem);
       }
     }
   }

@@ -2,8 +2,11 @@ package io.raftoral.workflow.internal.base;
 
 import java.util.function.BooleanSupplier;
 
-/** The engine's workflow context as the bulk operations of a replicated list use it. */
+/** The engine's workflow context as replicated collections use it. */
 public interface BulkCheckpoints {
+  /** Whether the run has a rule that older stored runs lack. */
+  boolean has(RecordedRule rule);
+
   /** Returns false if the run's journal is older, and has a checkpoint per changed element. */
   boolean hasBulkCheckpoints();
 

@@ -22,9 +22,13 @@ public final class Durations {
    * Parses a duration such as {@code 500ms}, {@code 10s}, {@code 1h30m}, {@code 7d}, {@code 2w} or
    * {@code PT10S}.
    *
-   * @throws IllegalArgumentException if it is malformed or negative
+   * @throws IllegalArgumentException if it is malformed, negative or ambiguous
    */
   public static Duration parse(String text) {
+    String months = monthsProblem(text);
+    if (months != null) {
+      throw new IllegalArgumentException("\"" + text + "\" " + months);
+    }
     String compact = text.replaceAll("\\s", "");
     try {
       Duration duration =
@@ -57,12 +61,12 @@ public final class Durations {
     return matcher.group(group) == null ? 0 : Long.parseLong(matcher.group(group));
   }
 
-  /** Returns a warning if a duration was probably meant in months, and otherwise null. */
-  public static @Nullable String monthsWarning(String text) {
+  /** Returns why a duration is ambiguous if it may be meant in months, and otherwise null. */
+  public static @Nullable String monthsProblem(String text) {
     String number = text.strip().replaceFirst("\\s*M$", "");
     return number.equals(text.strip()) || !number.matches("[1-9]\\d{0,5}")
         ? null
-        : "means minutes, not months: write "
+        : "could mean months or minutes: write "
             + 30 * Integer.parseInt(number)
             + "d, or "
             + number

@@ -61,9 +61,9 @@ class DurationsTest {
 
   @Test
   void onlyAnUppercaseMWarnsAboutMonths() {
-    assertThat(Durations.monthsWarning("3M")).contains("write 90d, or 3m");
+    assertThat(Durations.monthsProblem("3M")).contains("write 90d, or 3m");
     for (String text : new String[] {"3m", "PT3M", "1H3M", "3", "M", "0M"}) {
-      assertThat(Durations.monthsWarning(text)).as(text).isNull();
+      assertThat(Durations.monthsProblem(text)).as(text).isNull();
     }
   }
 

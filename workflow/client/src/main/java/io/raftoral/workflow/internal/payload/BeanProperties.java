@@ -122,7 +122,7 @@ public record BeanProperties(
         .toList();
   }
 
-  private static Set<JavaType> typesIn(Collection<Type> roots) {
+  static Set<JavaType> typesIn(Collection<Type> roots) {
     Deque<JavaType> pending = new ArrayDeque<>();
     roots.stream()
         .flatMap(

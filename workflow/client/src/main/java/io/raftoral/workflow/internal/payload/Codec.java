@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.payload;
 
+import static io.raftoral.workflow.internal.base.RecordedRule.ORDERED_VALUES;
 import static io.raftoral.workflow.internal.payload.Codec.Capability.ANNOTATED_EXCEPTIONS;
 import static io.raftoral.workflow.internal.payload.Codec.Capability.CHECKED_TYPES;
 import static io.raftoral.workflow.internal.payload.Codec.Capability.EXACT_DECIMALS;
@@ -9,6 +10,7 @@ import static io.raftoral.workflow.internal.payload.Codec.Capability.EXCEPTION_C
 import static io.raftoral.workflow.internal.payload.Codec.Capability.EXCEPTION_FALLBACKS;
 import static io.raftoral.workflow.internal.payload.Codec.Capability.FIRST_CHECKS;
 import static io.raftoral.workflow.internal.payload.Codec.Capability.FOR_REQUESTS;
+import static io.raftoral.workflow.internal.payload.Codec.Capability.INSERTION_ORDER;
 import static io.raftoral.workflow.internal.payload.Codec.Capability.LOSSLESS;
 import static io.raftoral.workflow.internal.payload.Codec.Capability.STABLE_SETS;
 
@@ -37,6 +39,7 @@ enum Codec {
   FORMAT_8(FORMAT_7, Mappers.FORMAT_8, EXACT_INTEGERS, STABLE_SETS, EXCEPTION_FALLBACKS),
   FORMAT_9(FORMAT_8, Mappers.FORMAT_8, ANNOTATED_EXCEPTIONS),
   EDITION_3(FORMAT_9, () -> Mappers.FORMAT_8, () -> Mappers.Edition3.RUNS, EXACT_UNTYPED_NUMBERS),
+  FORMAT_11(EDITION_3, () -> Mappers.Format11.RUNS, () -> Mappers.Format11.RUNS, INSERTION_ORDER),
 
   // The codecs of clients, and of the signals that runs send.
   FORMAT_7_REQUESTS(FORMAT_7, Mappers.FORMAT_7_REQUESTS, FOR_REQUESTS),
@@ -44,6 +47,8 @@ enum Codec {
   FORMAT_9_REQUESTS(FORMAT_9, Mappers.FORMAT_8_REQUESTS, FOR_REQUESTS),
   EDITION_3_REQUESTS(
       EDITION_3, () -> Mappers.FORMAT_8_REQUESTS, () -> Mappers.Edition3.REQUESTS, FOR_REQUESTS),
+  FORMAT_11_REQUESTS(
+      FORMAT_11, () -> Mappers.Format11.REQUESTS, () -> Mappers.Format11.REQUESTS, FOR_REQUESTS),
 
   // The codecs that replay the refusals of release 0.6.0, for a run's values and for its signals.
   RELEASE_0_6(FORMAT_6, Mappers.FORMAT_6, FIRST_CHECKS),
@@ -85,6 +90,9 @@ enum Codec {
      */
     EXACT_UNTYPED_NUMBERS,
 
+    /** Maps and sets keep their order, and an untyped optional keeps every decimal. */
+    INSERTION_ORDER,
+
     /** The JSON leaves its run or client, so runs of every format must be able to read it. */
     FOR_REQUESTS,
 
@@ -98,6 +106,7 @@ enum Codec {
   /** Newest first. */
   private static final List<Since> OF_RUNS =
       List.of(
+          new Since(ORDERED_VALUES.since(), ORDERED_VALUES.since(), FORMAT_11),
           new Since(9, 9, FORMAT_9),
           new Since(8, 8, FORMAT_8),
           // Release 0.7.0 also used its codec for the restarts of format 6 runs.
@@ -158,9 +167,19 @@ enum Codec {
     };
   }
 
+  /** Returns the codec that a run of an earlier edition uses in place of this one. */
+  Codec beforeEdition3() {
+    return switch (this) {
+      case FORMAT_11 -> FORMAT_9;
+      case FORMAT_11_REQUESTS -> FORMAT_9_REQUESTS;
+      default -> this;
+    };
+  }
+
   /** Returns the codec with which a run that has this one encodes its signals to other runs. */
   Codec forSignals() {
     return switch (this) {
+      case FORMAT_11, FORMAT_11_REQUESTS -> FORMAT_11_REQUESTS;
       case FORMAT_9, FORMAT_9_REQUESTS, EDITION_3, EDITION_3_REQUESTS -> FORMAT_9_REQUESTS;
       case FORMAT_8, FORMAT_8_REQUESTS -> FORMAT_8_REQUESTS;
       case FORMAT_1,

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 
 /**
- * Customizes Jackson's serializers. Sets are written in an order that is the same in every JVM, and
+ * Customizes Jackson's serializers. Sets without a kept order are sorted, and
  * decimals in untyped collections as {@link ExactNumbers.Decimal}. Lossy serializers are replaced
  * by ones that preserve or reject the value.
  */
@@ -84,7 +85,7 @@ final class Elements extends ValueSerializerModifier {
               if (lostKeys && !((Map<?, ?>) value).isEmpty()) {
                 context.reportBadDefinition(key, RoundTripCheck.lostKey(key));
               }
-              return untyped ? prepared((Map<?, ?>) value) : value;
+              return untyped ? prepared((Map<?, ?>) value, context) : value;
             })
         : serializer;
   }
@@ -140,11 +141,14 @@ final class Elements extends ValueSerializerModifier {
         : elements;
   }
 
-  private static Map<?, ?> prepared(Map<?, ?> map) {
+  private static Map<?, ?> prepared(Map<?, ?> map, SerializationContext context) {
     if (map.values().stream().noneMatch(BigDecimal.class::isInstance)) {
       return map;
     }
-    Map<@Nullable Object, @Nullable Object> changed = new LinkedHashMap<>();
+    Map<@Nullable Object, @Nullable Object> changed =
+        InsertionOrder.isEnabled(context) && !InsertionOrder.isDefinedFor(map.entrySet())
+            ? new HashMap<>()
+            : new LinkedHashMap<>();
     map.forEach((key, value) -> changed.put(key, markIfDecimal(value)));
     return changed;
   }
@@ -153,6 +157,10 @@ final class Elements extends ValueSerializerModifier {
       Collection<?> elements, boolean untyped, SerializationContext context) {
     boolean isOrdered =
         !(elements instanceof Set) || elements instanceof SortedSet || elements instanceof EnumSet;
+    if (elements instanceof Set<?> set && InsertionOrder.isEnabled(context)) {
+      isOrdered |= InsertionOrder.isDefinedFor(set);
+      TypedValue.onSet(context.getGenerator());
+    }
     Collection<?> ordered = isOrdered || elements.isEmpty() ? elements : ordered(elements, context);
     return untyped && ordered.stream().anyMatch(BigDecimal.class::isInstance)
         ? ordered.stream().map(Elements::markIfDecimal).toList()

@@ -102,9 +102,11 @@ final class ExactDecimals extends ValueSerializerModifier {
             @Override
             public JsonGenerator writeNumber(BigDecimal number) {
               double rounded = number.doubleValue();
-              return number.scale() == 0
+              boolean keepsValue =
+                  number.scale() == 0
                       || Double.isFinite(rounded)
-                          && BigDecimal.valueOf(rounded).compareTo(number) == 0
+                          && BigDecimal.valueOf(rounded).compareTo(number) == 0;
+              return keepsValue && (tree instanceof JsonNode || !InsertionOrder.isEnabled(context))
                   ? super.writeNumber(number)
                   : super.writeNumber(new ExactNumbers.Decimal(number).json());
             }

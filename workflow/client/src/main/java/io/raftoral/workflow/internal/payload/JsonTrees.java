@@ -1,6 +1,7 @@
 package io.raftoral.workflow.internal.payload;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,8 +22,13 @@ final class JsonTrees {
 
   /** Parses JSON that is known to be well-formed. Objects become mutable sorted maps. */
   static Object parse(byte[] json) {
+    return parse(json, false);
+  }
+
+  /** Like {@link #parse(byte[])}, but objects may keep the order of their properties. */
+  static Object parse(byte[] json, boolean keepsOrder) {
     try (JsonParser parser = Mappers.FORMAT_6.createParser(JsonBytes.padded(json))) {
-      return parser.nextToken() == null ? NULL : read(parser);
+      return parser.nextToken() == null ? NULL : read(parser, keepsOrder);
     }
   }
 
@@ -37,19 +43,23 @@ final class JsonTrees {
 
   /** Reads the value that starts at the current token. */
   static Object read(JsonParser parser) {
+    return read(parser, false);
+  }
+
+  private static Object read(JsonParser parser, boolean keepsOrder) {
     if (parser.currentToken() == JsonToken.START_OBJECT) {
-      Map<String, Object> properties = new TreeMap<>();
+      Map<String, Object> properties = keepsOrder ? new LinkedHashMap<>() : new TreeMap<>();
       while (parser.nextToken() != JsonToken.END_OBJECT) {
         String name = parser.currentName();
         parser.nextToken();
-        properties.put(name, read(parser));
+        properties.put(name, read(parser, keepsOrder));
       }
       return properties;
     }
     if (parser.currentToken() == JsonToken.START_ARRAY) {
       List<Object> elements = new ArrayList<>();
       while (parser.nextToken() != JsonToken.END_ARRAY) {
-        elements.add(read(parser));
+        elements.add(read(parser, keepsOrder));
       }
       return elements;
     }
@@ -64,7 +74,7 @@ final class JsonTrees {
   }
 
   static byte[] write(Object tree) {
-    return Mappers.FORMAT_6.writeValueAsBytes(tree);
+    return Mappers.Format11.RUNS.writeValueAsBytes(tree);
   }
 
   /** Returns the properties of a node, or null if it is not an object. */

@@ -86,6 +86,18 @@ final class Mappers {
     }
   }
 
+  /** From format 11 on, maps and sets keep their order. */
+  static final class Format11 {
+    static final JsonMapper RUNS = withOrder(FORMAT_8);
+    static final JsonMapper REQUESTS = withOrder(FORMAT_8_REQUESTS);
+
+    private Format11() {}
+
+    private static JsonMapper withOrder(JsonMapper mapper) {
+      return mapper.rebuild().addModules(NumberRanges.module(), InsertionOrder.module()).build();
+    }
+  }
+
   /** Encodes the signals that release 0.6.0 sent, which few nodes ever replay. */
   static final class Release06 {
     static final JsonMapper SIGNALS = lossless(new ImpliedAnnotations(false, true));
@@ -189,6 +201,15 @@ final class Mappers {
   /** From format 8 on, the value may hold exceptions, whose line numbers differ between builds. */
   static String text(@Nullable Object element, boolean isEighth) {
     return isEighth ? textWithoutFrames(element, false) : text(element);
+  }
+
+  /** Like {@link #text(Object)}, but maps and sets keep their order. */
+  static String orderedText(@Nullable Object element) {
+    return Format11.RUNS
+        .writer()
+        .withAttribute(Elements.EIGHTH, true)
+        .withAttribute(InsertionOrder.ENABLED, true)
+        .writeValueAsString(element);
   }
 
   /** Returns the JSON by which a writer sorts an element of a set. */

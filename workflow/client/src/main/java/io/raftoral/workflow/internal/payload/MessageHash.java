@@ -78,7 +78,7 @@ public record MessageHash(int basis, long content, int order) {
     return name.hashCode() << 2 | 2;
   }
 
-  private static MessageHash ofJson(byte[] json) {
+  static MessageHash ofJson(byte[] json) {
     Scanner scanner = new Scanner(json);
     scanner.scanItems('[', 0);
     return new MessageHash(JSON, scanner.content, (int) scanner.order);

@@ -34,7 +34,7 @@ import tools.jackson.databind.module.SimpleModule;
  * Encodes and decodes values as JSON with Jackson. Supports records, sealed types, {@code
  * java.time}, {@code Optional}, collections.
  *
- * <p>The same value gives the same bytes on every replica, because replicas compare them. So a run
+ * <p>The same value gives the same JSON on every replica, because replicas compare it. So a run
  * keeps the encoding of the format in which it began. {@link Codec} lists those encodings. An
  * instance applies one of them, in a variant that is {@linkplain #trusted trusted} or not, and that
  * {@linkplain #rejectingLoss rejects or logs} a value that would lose state.
@@ -98,6 +98,7 @@ public final class Payloads {
             .withAttribute(
                 ExceptionValues.REQUEST, !isTrusted && codec.has(Capability.FOR_REQUESTS))
             .withAttribute(ExceptionValues.ANNOTATED, codec.has(Capability.ANNOTATED_EXCEPTIONS))
+            .withAttribute(InsertionOrder.ENABLED, codec.has(Capability.INSERTION_ORDER))
             .withAttribute(Elements.EIGHTH, codec.has(Capability.STABLE_SETS));
     stableWriter =
         writer
@@ -141,10 +142,9 @@ public final class Payloads {
    * method that returns a variant of this codec.
    */
   public Payloads withNumbersOf(int edition) {
-    Codec exact = codec.inEdition3();
-    return RecordedRule.EXACT_NUMBERS.isIn(edition) && exact.has(Capability.EXACT_UNTYPED_NUMBERS)
-        ? of(exact)
-        : this;
+    Codec other =
+        RecordedRule.EXACT_NUMBERS.isIn(edition) ? codec.inEdition3() : codec.beforeEdition3();
+    return other == codec ? this : of(other);
   }
 
   /**
@@ -211,7 +211,7 @@ public final class Payloads {
 
   /** Returns the codec for clients, which is compatible with runs of every format. */
   public static Payloads ofRequests() {
-    return of(Codec.FORMAT_9_REQUESTS);
+    return of(Codec.FORMAT_11_REQUESTS);
   }
 
   /**
@@ -455,6 +455,7 @@ public final class Payloads {
                     has(Capability.EXCEPTION_FALLBACKS)
                         && (isTrusted || !has(Capability.FOR_REQUESTS)))
                 .withAttribute(ExactNumbers.KEEPS_DIGITS, has(Capability.EXACT_UNTYPED_NUMBERS))
+                .withAttribute(InsertionOrder.ENABLED, has(Capability.INSERTION_ORDER))
                 .withAttribute(ExceptionValues.TRUSTED, isTrusted));
   }
 

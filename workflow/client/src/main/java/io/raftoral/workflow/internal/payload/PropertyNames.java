@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.BeanDescription;
@@ -36,8 +35,7 @@ import tools.jackson.databind.jsontype.TypeDeserializer;
  * would therefore be decoded as zeros and nulls. Added and omitted properties are allowed. Classes
  * with a custom deserializer are not checked.
  */
-public final class PropertyNames {
-  private static final Pattern SEPARATORS = Pattern.compile("[^\\p{L}\\p{N}]");
+final class PropertyNames {
   private static final int MAX_SHOWN_CHARS = 200;
 
   /** A cache, bounded by the number of declared result types. */
@@ -59,8 +57,10 @@ public final class PropertyNames {
   private final DeserializationContext context = Mappers.FORMAT_6._deserializationContext();
   private final Map<JavaType, Optional<TypeDeserializer>> subtypeReaders = new HashMap<>();
   private final String what;
+  private final boolean checksOnlySpelling;
 
-  private PropertyNames(String what) {
+  private PropertyNames(String what, boolean checksOnlySpelling) {
+    this.checksOnlySpelling = checksOnlySpelling;
     this.what = what;
   }
 
@@ -68,14 +68,19 @@ public final class PropertyNames {
    * Checks JSON that has been decoded successfully.
    *
    * @return whether the value is allowed but suspicious, because it sets no declared property
-   * @throws PayloadException if an unknown name differs from a missing one only in case and
-   *     separators, or if an object has data but none of the declared properties
+   * @throws PayloadException if an unknown name {@linkplain Misspellings#resembles resembles} a
+   *     missing one, or if an object has data but none of the declared properties
    */
-  public static boolean check(String what, Type type, byte[] json) {
+  static boolean check(String what, Type type, byte[] json) {
     return type != Void.class
         && type != String.class
-        && new PropertyNames(what)
+        && new PropertyNames(what, false)
             .visit(Mappers.FORMAT_6.constructType(type), JsonTrees.parse(json));
+  }
+
+  /** Like {@link #check}, but allows an object that has only unknown properties. */
+  static void checkSpelling(String what, Type type, Object tree) {
+    new PropertyNames(what, true).visit(Mappers.FORMAT_6.constructType(type), tree);
   }
 
   /** Returns whether the value consists only of objects without any declared property. */
@@ -145,31 +150,36 @@ public final class PropertyNames {
     if (unknown.isEmpty()) {
       return blank;
     }
-    Map<String, String> missing = new HashMap<>();
+    Map<String, String> missing = new TreeMap<>();
     bean.properties.forEach((name, property) -> {
       if (!present.contains(property.getName())) {
-        missing.put(normalize(name), property.getName());
+        missing.put(name, property.getName());
       }
     });
     String className = type.getRawClass().getSimpleName();
     for (String name : unknown) {
-      String expected = missing.get(normalize(name));
+      String expected =
+          missing.entrySet().stream()
+              .filter(each -> Misspellings.resembles(name, each.getKey()))
+              .map(Map.Entry::getValue)
+              .findFirst()
+              .orElse(null);
       if (expected != null) {
         throw new PayloadException(
             String.format(
                 Locale.ROOT,
-                "%1$s has \"%2$s\", but %3$s declares \"%4$s\". Send \"%4$s\", or annotate it with @JsonAlias(\"%2$s\")",
+                "%1$s has \"%2$s\", but %3$s declares \"%4$s\". Send \"%4$s\", or annotate it with @JsonAlias(\"%2$s\"). If it is another property, add @JsonIgnoreProperties(\"%2$s\") to the class",
                 what,
                 Texts.cut(name, MAX_SHOWN_CHARS),
                 className,
                 expected));
       }
     }
-    if (blank && !bean.lenient) {
+    if (blank && !bean.lenient && !checksOnlySpelling) {
       throw new PayloadException(
           String.format(
               Locale.ROOT,
-              "%s has %s, but none of the properties of %s: %s. Send at least one of them, or annotate the class with @JsonIgnoreProperties(ignoreUnknown = true)",
+              "%s has %s, but none of the properties of %s: %s. Send at least one of them",
               what,
               Texts.cut(unknown.toString(), MAX_SHOWN_CHARS),
               className,
@@ -183,10 +193,6 @@ public final class PropertyNames {
         || property.getAnnotation(JsonTypeInfo.class) != null
         || property.getAnnotation(JsonFormat.class) != null
         || property.getAnnotation(JsonIgnoreProperties.class) != null;
-  }
-
-  private static String normalize(String name) {
-    return SEPARATORS.matcher(name).replaceAll("").toLowerCase(Locale.ROOT);
   }
 
   private Optional<Declared> declared(JavaType type) {

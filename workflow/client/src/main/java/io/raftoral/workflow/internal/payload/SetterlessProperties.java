@@ -1,6 +1,7 @@
 package io.raftoral.workflow.internal.payload;
 
 import java.io.StringWriter;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -9,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -149,22 +151,24 @@ final class SetterlessProperties extends DelegatingDeserializer {
         skipped.put(property, nextValue(parser));
       }
     }
-    Object bean;
-    try (JsonParser rest =
-        parse(
-            Mappers.FORMAT_6
-                .writer()
-                .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-                .writeValueAsString(others),
-            context)) {
-      bean = super.deserialize(rest, context);
-    }
+    String rest =
+        Mappers.FORMAT_6
+            .writer()
+            .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+            .writeValueAsString(others);
+    Supplier<Object> constructor =
+        () -> {
+          try (JsonParser arguments = parse(rest, context)) {
+            return super.deserialize(arguments, context);
+          }
+        };
+    Object bean = constructor.get();
     // Getters without a field of their name come last, because they may be derived from the others.
     for (boolean hasField : new boolean[] {true, false}) {
       skipped.forEach((property, json) -> {
         try {
-          if (property.hasField() == hasField && !returns(bean, property, json)) {
-            restore(bean, property, json, context);
+          if (property.hasField() == hasField && !returns(bean, property, json, context)) {
+            restore(bean, constructor, property, json, context);
           }
         } catch (JacksonException failed) {
           throw failed.prependPath(bean, property.getName());
@@ -195,17 +199,19 @@ final class SetterlessProperties extends DelegatingDeserializer {
     return parser;
   }
 
-  private static boolean returns(Object bean, BeanPropertyDefinition property, String json) {
+  private static boolean returns(Object bean, BeanPropertyDefinition property, String json, DeserializationContext context) {
     try {
       property.getAccessor().fixAccess(false);
-      return Mappers.text(property.getAccessor().getValue(bean)).equals(json);
+      Object value = property.getAccessor().getValue(bean);
+      return json.equals(
+          InsertionOrder.isEnabled(context) ? Mappers.orderedText(value) : Mappers.text(value));
     } catch (RuntimeException needsItsField) {
       return false;
     }
   }
 
   private void restore(
-      Object bean, BeanPropertyDefinition property, String json, DeserializationContext context) {
+      Object bean, Supplier<Object> constructor, BeanPropertyDefinition property, String json, DeserializationContext context) {
     for (AnnotatedField field : fields.candidatesFor(property)) {
       // Otherwise the getter must confirm that the JSON was the value of this field.
       boolean isCertain =
@@ -233,9 +239,9 @@ final class SetterlessProperties extends DelegatingDeserializer {
       Object initial = field.getAnnotated().trySetAccessible() ? field.getValue(bean) : value;
       boolean overrides = ComputedFields.overrides(value, initial, hasConstructorArguments());
       Runnable undo = store(bean, property, field, value, context);
-      if (isCertain || returns(bean, property, json)) {
-        if (overrides) {
-          ComputedFields.warn(field);
+      if (isCertain || returns(bean, property, json, context)) {
+        if (overrides && Modifier.isFinal(field.getModifiers())) {
+          ComputedFields.onOverride(field, initial, hasConstructorArguments(), constructor, context);
         }
         return;
       }

@@ -3,13 +3,18 @@ package io.raftoral.workflow.internal.payload;
 import io.raftoral.workflow.PayloadException;
 import java.io.OutputStream;
 import java.lang.reflect.Type;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -36,11 +41,35 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
           JsonTrees.parse(json),
           JsonTrees.parse(recorded),
           reencodeRecorded(recorded),
-          beans());
+          layout());
     } catch (JacksonException unreadable) {
       return false;
     }
   }
+
+  /**
+   * Returns whether two encodings are equal, apart from the order of maps and sets. A copy of {@code
+   * Map.of} has another order in each JVM.
+   *
+   * @param json the encoding of this value
+   */
+  public boolean isSameAs(byte[] json, byte[] recorded) {
+    try {
+      return Arrays.equals(json, recorded)
+          || json.length == recorded.length
+              && isCompatible(
+                  JsonPointer.empty(),
+                  JsonTrees.parse(json),
+                  JsonTrees.parse(recorded),
+                  null,
+                  new Layout(Map.of(), layout().sets));
+    } catch (JacksonException unreadable) {
+      return false;
+    }
+  }
+
+  /** What JSON does not show: which objects are records or beans, and which arrays are sets. */
+  private record Layout(Map<JsonPointer, Class<?>> beans, Set<JsonPointer> sets) {}
 
   /**
    * Returns the recorded value as this build would encode it, which resolves the aliases of enum
@@ -56,9 +85,13 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
 
   /** Returns the class of each JSON object that is a record or bean. */
   Map<JsonPointer, Class<?>> beans() {
-    Map<JsonPointer, Class<?>> beans = new HashMap<>();
-    findBeans(JsonPointer.empty(), type, value, beans);
-    return beans;
+    return layout().beans;
+  }
+
+  private Layout layout() {
+    Layout layout = new Layout(new HashMap<>(), new HashSet<>());
+    findLayout(JsonPointer.empty(), type, value, layout);
+    return layout;
   }
 
   private static boolean isCompatible(
@@ -66,13 +99,16 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
       Object current,
       Object recorded,
       @Nullable Object reencoded,
-      Map<JsonPointer, Class<?>> beans) {
+      Layout layout) {
     if (current instanceof List<?> elements
         && recorded instanceof List<?> others
         && elements.size() == others.size()) {
+      if (layout.sets.contains(path)) {
+        return isCompatibleSet(path, elements, others, reencoded, layout);
+      }
       for (int i = 0; i < elements.size(); i++) {
         Object element = reencoded instanceof List<?> list && i < list.size() ? list.get(i) : null;
-        if (!isCompatible(path.appendIndex(i), elements.get(i), others.get(i), element, beans)) {
+        if (!isCompatible(path.appendIndex(i), elements.get(i), others.get(i), element, layout)) {
           return false;
         }
       }
@@ -91,11 +127,11 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
         return Objects.equals(
             properties.get(ExceptionValues.MESSAGE), others.get(ExceptionValues.MESSAGE));
       }
-      Set<String> derived = ExceptionValues.derivedProperties(beans.get(path), properties.keySet());
+      Set<String> derived = ExceptionValues.derivedProperties(layout.beans.get(path), properties.keySet());
       properties.keySet().removeAll(derived);
       others.keySet().removeAll(derived);
     }
-    Class<?> bean = beans.get(path);
+    Class<?> bean = layout.beans.get(path);
     if (bean != null && !properties.keySet().equals(others.keySet())) {
       others = BeanProperties.of(bean).resolve(others);
     }
@@ -109,11 +145,55 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
       Object part = reencoded instanceof Map<?, ?> map ? map.get(property.getKey()) : null;
       if (other != null
           && !isCompatible(
-              path.appendProperty(property.getKey()), property.getValue(), other, part, beans)) {
+              path.appendProperty(property.getKey()), property.getValue(), other, part, layout)) {
         return false;
       }
     }
     return true;
+  }
+
+  private static boolean isCompatibleSet(
+      JsonPointer path, List<?> elements, List<?> others, @Nullable Object reencoded, Layout layout) {
+    // Trying the likely counterparts first keeps the search linear.
+    Map<Long, Deque<Integer>> byContent = new HashMap<>();
+    Set<Integer> unmatched = new LinkedHashSet<>();
+    for (int i = 0; i < others.size(); i++) {
+      byContent.computeIfAbsent(contentHash(others.get(i)), _ -> new ArrayDeque<>()).add(i);
+      unmatched.add(i);
+    }
+    for (int i = 0; i < elements.size(); i++) {
+      Object element = elements.get(i);
+      JsonPointer at = path.appendIndex(i);
+      Predicate<Integer> takes =
+          other ->
+              unmatched.contains(other)
+                  && isCompatible(
+                      at,
+                      element,
+                      others.get(other),
+                      reencoded instanceof List<?> list && other < list.size() ? list.get(other) : null,
+                      layout)
+                  && unmatched.remove(other);
+      Deque<Integer> likely = byContent.getOrDefault(contentHash(element), new ArrayDeque<>());
+      if (likely.stream().noneMatch(takes) && !anyTaken(unmatched, takes)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Stops at the first match, which has left the set. */
+  private static boolean anyTaken(Set<Integer> candidates, Predicate<Integer> takes) {
+    for (Integer candidate : candidates) {
+      if (takes.test(candidate)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static long contentHash(Object tree) {
+    return MessageHash.ofJson(JsonTrees.write(tree)).content();
   }
 
   /** Whether this build would also omit the missing properties if they had the recorded values. */
@@ -147,32 +227,50 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
             || declaresAny(bean.getSuperclass(), names));
   }
 
-  /**
-   * Beans and maps look the same in JSON, so the value is encoded again to see which objects are
-   * beans.
-   */
-  private void findBeans(
-      JsonPointer root, Type declared, @Nullable Object part, Map<JsonPointer, Class<?>> beans) {
+  /** Encodes the value again, and watches which objects are written. */
+  private void findLayout(JsonPointer root, Type declared, @Nullable Object part, Layout layout) {
     if (declared instanceof Payloads.Parts parts) {
       @Nullable Object[] values = (@Nullable Object[]) Objects.requireNonNull(part);
       for (int i = 0; i < values.length; i++) {
-        findBeans(root.appendIndex(i), parts.types().get(i), values[i], beans);
+        findLayout(root.appendIndex(i), parts.types().get(i), values[i], layout);
       }
     } else if (part != null) {
-      try (JsonGenerator finder = new BeanFinder(root, beans)) {
+      try (JsonGenerator finder = new LayoutFinder(root, layout)) {
         payloads.writerFor(declared).writeValue(finder, part);
       }
     }
   }
 
-  private static final class BeanFinder extends JsonGeneratorDelegate {
-    private final JsonPointer root;
-    private final Map<JsonPointer, Class<?>> beans;
+  /** Called before a set is written as an array. */
+  static void onSet(JsonGenerator generator) {
+    if (generator instanceof LayoutFinder finder) {
+      finder.expectsSet = true;
+    }
+  }
 
-    BeanFinder(JsonPointer root, Map<JsonPointer, Class<?>> beans) {
+  private static final class LayoutFinder extends JsonGeneratorDelegate {
+    private final JsonPointer root;
+    private final Layout layout;
+    private boolean expectsSet;
+
+    LayoutFinder(JsonPointer root, Layout layout) {
       super(Mappers.FORMAT_6.createGenerator(OutputStream.nullOutputStream()), false);
       this.root = root;
-      this.beans = beans;
+      this.layout = layout;
+    }
+
+    private JsonPointer pathOfStartedValue() {
+      return root.append(streamWriteContext().getParent().pathAsPointer());
+    }
+
+    @Override
+    public JsonGenerator writeStartArray(@Nullable Object source, int size) {
+      delegate.writeStartArray(source, size);
+      if (expectsSet) {
+        layout.sets.add(pathOfStartedValue());
+      }
+      expectsSet = false;
+      return this;
     }
 
     @Override
@@ -182,7 +280,7 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
           && !(source instanceof Map
               || source instanceof Map.Entry
               || source instanceof JsonNode)) {
-        beans.put(root.append(streamWriteContext().getParent().pathAsPointer()), source.getClass());
+        layout.beans.put(pathOfStartedValue(), source.getClass());
       }
       return this;
     }

@@ -129,9 +129,10 @@ public final class UnknownProperties {
       if (unknown.isEmpty()) {
         return next;
       }
-      Object merged = JsonTrees.parse(next);
+      boolean keepsOrder = payloads.has(Codec.Capability.INSERTION_ORDER);
+      Object merged = JsonTrees.parse(next, keepsOrder);
       merge(
-          JsonTrees.parse(previous),
+          JsonTrees.parse(previous, keepsOrder),
           JsonTrees.parse(known),
           merged,
           type instanceof Payloads.Parts);

@@ -77,6 +77,8 @@ final class Thrown {
       Pattern.compile(
           "^io\\.raftoral\\.workflow\\.internal\\.(?=(engine\\.(operation|replica)|payload|wire)\\.)");
 
+  private static final Pattern MARKER = Pattern.compile("io\\.raftoral\\.workflow\\.\\w+(?<!Exception)");
+
   private int remainingChars = MAX_CHARS;
 
   private Thrown() {}
@@ -140,7 +142,12 @@ final class Thrown {
       boolean withSuppressed,
       boolean isOutermost) {
     List<String> supertypes = new ArrayList<>();
-    if (!(thrown instanceof RecordedException)) {
+    if (thrown instanceof RecordedException recorded) {
+      // The engine's markers describe the attempt that failed earlier, and not this one.
+      recorded.supertypes().stream()
+          .filter(name -> !MARKER.matcher(name).matches())
+          .forEach(supertypes::add);
+    } else {
       for (Class<?> type = thrown.getClass().getSuperclass();
           type != null && type != Throwable.class;
           type = type.getSuperclass()) {

@@ -19,6 +19,7 @@ import java.lang.classfile.instruction.NewObjectInstruction;
 import java.lang.classfile.instruction.StoreInstruction;
 import java.lang.constant.ConstantDesc;
 import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.reflect.AccessFlag;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +60,12 @@ public final class MarkerScanner {
   private static final String WORKFLOW_CODE = "Lio/raftoral/workflow/WorkflowCode;";
   private static final String WORKFLOW_ANNOTATION =
       "Lio/raftoral/workflow/annotation/DistributedWorkflow;";
+  /** Matches the classes that receive no messages. Functions may be the application's. */
+  private static final Pattern PASSIVE_LIBRARIES =
+      Pattern.compile(
+          "java/(?!util/function/|lang/Runnable|util/concurrent/Callable).*|kotlin/(?!jvm/functions/).*"
+              + "|org/slf4j/.*|io/raftoral/workflow/(internal/.*|[^/]*)|\\[.*");
+
   static final Set<String> MARKER_OWNERS =
       Set.of("io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext");
 
@@ -71,16 +79,25 @@ public final class MarkerScanner {
 
   private final ClassSource source;
   private final String root;
+  private final Set<String> lineage = new HashSet<>();
   private final String applicationPrefix;
   private final Map<String, Optional<ClassModel>> classes = new HashMap<>();
   private final Set<String> visited = new HashSet<>();
   private final Deque<MethodModel> pending = new ArrayDeque<>();
   private final SortedMap<String, Integer> markers = new TreeMap<>();
+  private boolean skipsSideEffects;
+  private boolean hasUnknownCallee;
 
   private MarkerScanner(Class<?> type) {
     source = ClassSource.of(type.getClassLoader());
     root = LambdaSites.hostName(type).replace('.', '/');
     applicationPrefix = CodeFingerprint.common(root);
+    lineage.add(root);
+    for (Class<?> each = type.getSuperclass();
+        each != null && each.getClassLoader() != null;
+        each = each.getSuperclass()) {
+      lineage.add(each.getName().replace('.', '/'));
+    }
   }
 
   /**
@@ -101,6 +118,17 @@ public final class MarkerScanner {
                 visitor.accept(
                     method.parent().orElseThrow().thisClass().asInternalName(),
                     instructions(method)));
+  }
+
+  /**
+   * Whether the scan reads all code that a workflow class can execute outside its side effects. It
+   * does not if that code calls a library or an abstract method.
+   */
+  static boolean seesAllCode(Class<?> type) {
+    MarkerScanner scanner = new MarkerScanner(type);
+    scanner.skipsSideEffects = true;
+    scanner.scan(type, _ -> {});
+    return !type.isHidden() && scanner.load(scanner.root).isPresent() && !scanner.hasUnknownCallee;
   }
 
   private SortedMap<String, Integer> scan(Class<?> type, Consumer<MethodModel> visitor) {
@@ -264,6 +292,7 @@ public final class MarkerScanner {
             // Lambda bodies are reached through the methods that create them.
             model.methods().stream()
                 .filter(method -> !method.methodName().stringValue().startsWith("lambda$"))
+                .filter(method -> !skipsSideEffects || !method.flags().has(AccessFlag.PRIVATE))
                 .forEach(method ->
                     visitMethod(
                         name,
@@ -275,18 +304,30 @@ public final class MarkerScanner {
   }
 
   private void visitMethod(String owner, String name, String descriptor) {
-    ClassModel model =
-        visited.add(owner + "." + name + descriptor) ? load(owner).orElse(null) : null;
+    if (!visited.add(owner + "." + name + descriptor)) {
+      return;
+    }
+    ClassModel model = load(owner).orElse(null);
     if (model == null) {
+      hasUnknownCallee |= !PASSIVE_LIBRARIES.matcher(owner).matches();
       return;
     }
     for (MethodModel method : model.methods()) {
       if (method.methodName().equalsString(name) && method.methodType().equalsString(descriptor)) {
-        pending.add(method);
+        if (!skipsSideEffects || !isSideEffect(method)) {
+          hasUnknownCallee |= method.code().isEmpty() && !PASSIVE_LIBRARIES.matcher(owner).matches();
+          pending.add(method);
+        }
         return;
       }
     }
     supertypes(model).forEach(parent -> visitMethod(parent, name, descriptor));
+  }
+
+  /** Weaving at build time moves the body to a method with another descriptor. */
+  private static boolean isSideEffect(MethodModel method) {
+    return Annotated.find(method, "SideEffect") != null
+        || method.methodType().stringValue().contains("/internal/weave/EffectMethod;");
   }
 
   private static List<String> supertypes(ClassModel model) {
@@ -297,9 +338,9 @@ public final class MarkerScanner {
 
   private Optional<ClassModel> load(String name) {
     if (!classes.containsKey(name)
-        && name.startsWith(applicationPrefix)
+        && (name.startsWith(applicationPrefix) || lineage.contains(name))
         && classes.size() < MAX_CLASSES) {
-      classes.put(name, parse(name).filter(model -> name.equals(root) || !isWorkflowClass(model)));
+      classes.put(name, parse(name).filter(model -> lineage.contains(name) || !isWorkflowClass(model)));
     }
     return classes.getOrDefault(name, Optional.empty());
   }

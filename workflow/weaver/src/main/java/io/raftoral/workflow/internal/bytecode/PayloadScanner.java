@@ -43,6 +43,8 @@ public final class PayloadScanner {
    * @param results further types that the code names, such as results of side effects and children
    * @param collections the names of replicated collections; includes {@link #COMPUTED} if the name
    *     of any variable is computed
+   * @param possibleNames the strings in methods that receive messages, which may choose among them
+   * @param seesAllCode whether no code that the scan cannot read may receive a message
    */
   public record Uses(
       Map<String, Set<Type>> messages,
@@ -50,7 +52,9 @@ public final class PayloadScanner {
       Set<String> variables,
       List<Type> types,
       List<Type> results,
-      Set<String> collections) {}
+      Set<String> collections,
+      Set<String> possibleNames,
+      boolean seesAllCode) {}
 
   private static final ClassValue<Uses> CACHE =
       new ClassValue<>() {
@@ -64,7 +68,9 @@ public final class PayloadScanner {
               scan.variables,
               scan.types,
               scan.results,
-              scan.collections);
+              scan.collections,
+              scan.possibleNames,
+              MarkerScanner.seesAllCode(type));
         }
       };
 
@@ -74,6 +80,7 @@ public final class PayloadScanner {
   private final List<Type> types = new ArrayList<>();
   private final Set<String> collections = new TreeSet<>();
   private final List<Type> results = new ArrayList<>();
+  private final Set<String> possibleNames = new HashSet<>();
   private boolean computesNames;
 
   private PayloadScanner(Class<?> root) {
@@ -100,6 +107,14 @@ public final class PayloadScanner {
     if (COLLECTIONS.contains(owner)) {
       // Their variables are named where they are created.
       return;
+    }
+    if (instructions.stream()
+        .anyMatch(each -> each instanceof InvokeInstruction call && RECEIVERS.contains(call.name().stringValue()))) {
+      for (Instruction each : instructions) {
+        if (each instanceof ConstantInstruction constant && constant.constantValue() instanceof String text) {
+          possibleNames.add(text);
+        }
+      }
     }
     List<Type> literals = new ArrayList<>();
     String name = null;

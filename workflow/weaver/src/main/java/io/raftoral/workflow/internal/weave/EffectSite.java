@@ -34,10 +34,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /** Runs a {@code @SideEffect} method through the plain API, as its annotation specifies. */
 final class EffectSite {
@@ -45,8 +44,6 @@ final class EffectSite {
       ": finishOnCancel requires a timeout, which limits how long a cancellation waits";
   static final String READ_WITH_VERIFIER =
       ": a readOnly step has no outcome to verify; remove readOnly if it changes something, or else verify";
-
-  private static final Set<String> WARNED_DURATIONS = ConcurrentHashMap.newKeySet();
 
   private final Method method;
   private final boolean mayWrite;
@@ -225,12 +222,6 @@ final class EffectSite {
   }
 
   private Duration parseDuration(String element, String text) {
-    String months = Durations.monthsWarning(text);
-    // Registration and linking both read the annotation.
-    if (months != null && WARNED_DURATIONS.add(effectLabel + element + text)) {
-      LoggerFactory.getLogger(EffectSite.class)
-          .warn("{}, {}: {} {}", effectLabel, element, text, months);
-    }
     try {
       return Durations.parse(text);
     } catch (IllegalArgumentException e) {
@@ -456,6 +447,13 @@ final class EffectSite {
       WriteMonitor monitor = new WriteMonitor(method.getParameters(), arguments);
       writes = monitor;
       return monitor.observe(run, runOf(arguments), () -> runAttempt(arguments));
+    }
+
+    @Override
+    public boolean allowsNull() {
+      return Stream.of(declaration.getAnnotations(), declaration.getAnnotatedReturnType().getAnnotations())
+          .flatMap(Stream::of)
+          .anyMatch(each -> each.annotationType().getSimpleName().equals("Nullable"));
     }
 
     @Override

@@ -27,6 +27,7 @@ public final class EntryCandidates {
   private final Map<String, Method> nonPublicMethods = new LinkedHashMap<>();
   private final Set<String> bridges = new HashSet<>();
   private final Map<String, Method> bridgedMethods = new LinkedHashMap<>();
+  private final Set<Method> protectedMethods = new HashSet<>();
   private final Set<String> tools = new HashSet<>();
   private final Set<String> fields = new HashSet<>();
 
@@ -52,6 +53,9 @@ public final class EntryCandidates {
         || isBody(method.descriptor())
         || OBJECT_METHODS.contains(signature)) {
       return;
+    }
+    if (Modifier.isProtected(flags)) {
+      protectedMethods.add(method);
     }
     if (!isHidden) {
       (Modifier.isPublic(flags) ? publicMethods : nonPublicMethods).put(signature, method);
@@ -91,9 +95,12 @@ public final class EntryCandidates {
   public List<Method> left(boolean inKotlin) {
     // A lone public accessor and a non-public method are equally likely to be the entry method, and
     // stored runs have used either one.
-    return Stream.concat(left(inKotlin, false).stream(), left(inKotlin, true).stream())
-        .distinct()
-        .toList();
+    List<Method> left =
+        Stream.concat(left(inKotlin, false).stream(), left(inKotlin, true).stream())
+            .distinct()
+            .toList();
+    // A protected method is meant for subclasses, so a lone one is probably a helper.
+    return left.size() == 1 && protectedMethods.containsAll(left) ? List.of() : left;
   }
 
   private List<Method> left(boolean inKotlin, boolean skipsAccessors) {

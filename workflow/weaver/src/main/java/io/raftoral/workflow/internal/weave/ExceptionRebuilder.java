@@ -21,6 +21,11 @@ public interface ExceptionRebuilder {
   /** Returns whether this build has a class of that name. */
   boolean hasClass(String name);
 
+  /** Whether the method declares its result as {@code @Nullable}. */
+  default boolean allowsNull() {
+    return false;
+  }
+
   /**
    * Describes a workflow field or an argument that the finished body has changed; null if there is
    * none.

@@ -138,14 +138,35 @@ final class HandlerReader {
       ClassModel owner, MethodModel method, String handlerLabel, String validator) {
     String type = method.methodType().stringValue();
     String parameters = type.substring(0, type.indexOf(')') + 1);
-    for (ClassModel each : lineage) {
-      for (MethodModel candidate : each.methods()) {
-        if (candidate.methodName().equalsString(validator)
-            && candidate.methodType().stringValue().startsWith(parameters)
-            && !ClassIndex.isStatic(candidate)) {
-          return reference(each, candidate);
-        }
+    List<MethodModel> candidates =
+        lineage.stream()
+            .flatMap(each -> each.methods().stream())
+            .filter(each ->
+                each.methodName().equalsString(validator)
+                    && each.methodType().stringValue().startsWith(parameters)
+                    && !ClassIndex.isStatic(each))
+            .toList();
+    if (!candidates.isEmpty()) {
+      MethodModel chosen = candidates.getFirst();
+      ClassModel chosenOwner = chosen.parent().orElseThrow();
+      // The method that the handler's own class sees under that name.
+      MethodModel meant =
+          candidates.stream()
+              .filter(each -> lineage.indexOf(each.parent().orElseThrow()) >= lineage.indexOf(owner))
+              .findFirst()
+              .orElse(chosen);
+      if (!meant.equals(chosen) && (meant.flags().has(AccessFlag.PRIVATE) || chosen.flags().has(AccessFlag.PRIVATE))) {
+        problems.add(
+            chosenOwner,
+            validator,
+            WorkflowShape.simple(ClassIndex.name(chosenOwner))
+                + "."
+                + validator
+                + " would replace the validator of "
+                + handlerLabel
+                + ", although it does not override it: rename it, or make both methods protected");
       }
+      return reference(chosenOwner, chosen);
     }
     problems.add(
         owner,

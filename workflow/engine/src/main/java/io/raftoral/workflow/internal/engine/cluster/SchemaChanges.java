@@ -225,6 +225,11 @@ public final class SchemaChanges {
         .orElse(null);
   }
 
+  /** Whether a build of any version, which was or is being deployed, receives a message. */
+  boolean isAcceptedByAnyBuild(String message) {
+    return allSchemas.stream().anyMatch(schema -> schema.accepts(message));
+  }
+
   /** Whether {@link #checkMessageName} rejects any name. */
   public boolean hasRetiredMessages() {
     return !retiredMessages.isEmpty();

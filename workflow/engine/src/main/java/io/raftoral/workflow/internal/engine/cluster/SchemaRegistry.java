@@ -9,7 +9,9 @@ import io.raftoral.workflow.internal.engine.state.apply.SchemaState;
 import io.raftoral.workflow.internal.engine.state.model.Announcement;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.model.SchemaHistory;
+import io.raftoral.workflow.internal.payload.Misspellings;
 import io.raftoral.workflow.internal.support.SignalTypes;
+import io.raftoral.workflow.internal.wire.CompletionToken;
 import io.raftoral.workflow.internal.wire.TypeVersion;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +36,7 @@ public final class SchemaRegistry {
   /** Keeps a node's announcement well below the size limit of a command. */
   private static final int MAX_ANNOUNCED_CHARS = 512 << 10;
 
-  private record Local(TypeSchema schema, boolean computesNames) {}
+  private record Local(TypeSchema schema, PayloadScanner.Uses uses, boolean isClass) {}
 
   private record Cache(SchemaState.Schemas source, Map<TypeVersion, SchemaChanges> changes) {}
 
@@ -48,7 +51,7 @@ public final class SchemaRegistry {
     for (WorkflowType<?, ?> type : types.registered()) {
       TypeVersion key = new TypeVersion(type.name(), type.version());
       TypeSchema schema = TypeSchema.of(type);
-      local.put(key, new Local(schema, PayloadScanner.uses(type.code()).computesNames()));
+      local.put(key, new Local(schema, PayloadScanner.uses(type.code()), type.code() instanceof DeclaredNames));
       if (schema.parameters().containsValue(List.<String>of())) {
         LOG.warn(
             "Workflow type {} was compiled without parameter names, so swapped parameters are not detected; compile with -parameters",
@@ -79,6 +82,28 @@ public final class SchemaRegistry {
     Set<Type> scanned =
         PayloadScanner.uses(workflow.code()).messages().getOrDefault(name, Set.of());
     return declared != null || scanned.size() != 1 ? declared : scanned.iterator().next();
+  }
+
+  /**
+   * Describes why no build of a workflow type would receive a signal; null if one may. If the type's
+   * code may receive names that the scan has not found, only a misspelling is certain enough.
+   */
+  public @Nullable String checkSignalName(String type, int version, String name) {
+    Local known = local.get(new TypeVersion(type, version));
+    if (known == null
+        || known.schema.accepts(name)
+        || known.uses.computesNames()
+        || known.uses.possibleNames().contains(name)
+        || CompletionToken.isResponse(name)
+        || changes(type, version).isAcceptedByAnyBuild(name)) {
+      return null;
+    }
+    Set<String> names = new TreeSet<>(known.schema.handlers());
+    names.addAll(known.schema.received());
+    return known.isClass && known.uses.seesAllCode()
+            || names.stream().anyMatch(each -> Misspellings.resembles(name, each))
+        ? "it has no such signal; it receives " + names
+        : null;
   }
 
   /** The entries with which this node announces its schemas. */
@@ -152,6 +177,6 @@ public final class SchemaRegistry {
             .map(TypeSchema::parse)
             .toList();
     return new SchemaChanges(
-        type.version(), localSchema.schema, localSchema.computesNames, history, announced);
+        type.version(), localSchema.schema, localSchema.uses.computesNames(), history, announced);
   }
 }

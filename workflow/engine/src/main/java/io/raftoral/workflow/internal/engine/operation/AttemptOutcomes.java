@@ -255,6 +255,14 @@ final class AttemptOutcomes<T extends @Nullable Object> {
 
   private Result toResult(@Nullable T value) {
     RemoteBody<T> remoteBody = remote;
+    RemoteBody.Mismatch mismatch = remoteBody == null ? null : remoteBody.mismatch();
+    if (mismatch != null) {
+      // An unreadable result blocks the run anyway, and only until a deployment can read it.
+      if (attempt.codec.canRead(mismatch.result())) {
+        attempt.reportUnrecordedState(RunWarning.CODE, mismatch.reason());
+      }
+      return mismatch.result();
+    }
     Result verified = remoteBody == null ? null : remoteBody.verifiedResult();
     if (verified != null) {
       attempt.codec.setVerified(verified, value);

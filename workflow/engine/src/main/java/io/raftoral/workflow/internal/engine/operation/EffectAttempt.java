@@ -179,7 +179,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
             : branch.turn() == null ? null : branch.scope().captureInheritedVariables();
     codec =
         new ResultCodec<>(
-            context, "effect", options.name(), options.type(), options.task() != null);
+            context, "effect", options.name(), options.type(), options.task() != null, () -> options.body() instanceof ExceptionRebuilder woven && woven.allowsNull());
   }
 
   @Override

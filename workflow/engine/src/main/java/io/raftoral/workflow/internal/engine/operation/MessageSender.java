@@ -18,6 +18,7 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome.MessageSent;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.payload.IncomingJson;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.TypedValue;
 import io.raftoral.workflow.internal.support.SignalTypes;
@@ -150,8 +151,13 @@ final class MessageSender {
     return message.refused(Code.OVERLOADED, "it has too many pending signals; try again later");
   }
 
-  /** Refuses a value that the target would ignore, if the target declares its type. */
+  /** Refuses a signal that the target is known to ignore or misread. */
   private MessageSent validate(MessageSent message, RunInfo target) {
+    String unknown =
+        context.services().capabilities().deployments().schemas().checkSignalName(target.type(), target.version(), message.signal());
+    if (unknown != null) {
+      return message.refused(Code.BAD_REQUEST, unknown);
+    }
     WorkflowType<?, ?> workflow =
         context.services().capabilities().types().find(target.type(), target.version());
     Type declared =
@@ -163,6 +169,7 @@ final class MessageSender {
     }
     try {
       var _ = target.payloads().decode("a signal", declared, message.value());
+      IncomingJson.check("a signal", declared, message.value());
       return new MessageSent(id, message.signal(), message.value(), true, null);
     } catch (PayloadException _) {
       // The exception may quote the value, and refusals are not encrypted.

@@ -7,6 +7,7 @@ import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.internal.base.Texts;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchEffects;
 import io.raftoral.workflow.internal.engine.replica.Incarnation;
@@ -15,6 +16,7 @@ import io.raftoral.workflow.internal.engine.state.model.Epoch;
 import io.raftoral.workflow.internal.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.internal.engine.task.TaskBoard;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.UnknownProperties;
 import io.raftoral.workflow.internal.payload.ValueReference;
 import io.raftoral.workflow.internal.wire.GatewayFailures;
@@ -38,6 +40,12 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
 
   /** A task with its input. */
   record Call(TaskType<?, ?> type, @Nullable Object input) {}
+
+  /**
+   * A result that does not fit its type. The work is done, so a failure would make the workflow
+   * compensate for it or repeat it. The JSON is recorded instead, and blocks the run.
+   */
+  record Mismatch(Result.Value result, String reason) {}
 
   /**
    * Carries a worker's failure to the attempt, which records it unchanged (rule <b>Same
@@ -83,6 +91,8 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
 
   /** The result if this build encodes its value to the same bytes; otherwise null. */
   private volatile Result.@Nullable Value canonicalResult;
+
+  private volatile @Nullable Mismatch mismatch;
 
   /**
    * Offers the attempt to workers. The input counts towards the run's memory until {@link #close}.
@@ -180,6 +190,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   /** Returns the result if it can be recorded as it is. An interceptor may change its value. */
   Result.@Nullable Value verifiedResult() {
     return context.services().config().interceptors().isEmpty() ? canonicalResult : null;
+  }
+
+  @Nullable Mismatch mismatch() {
+    return mismatch;
   }
 
   /** Returns whether a worker wants the task. */
@@ -426,17 +440,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     try {
       report.counts().forEach(effect.counts()::add);
       if (result instanceof Result.Value value) {
-        T decoded =
-            (T) context.decoder().decode("the result of " + type, type.resultType(), value.json());
-        boolean canonical =
-            context.encodeResult(
-                        "what effect " + type.name() + " returned", type.resultType(), decoded)
-                    instanceof Result.Value again
-                && Arrays.equals(again.json(), value.json());
-        TaskResults.check(context, type, input, value.json(), canonical);
-        canonicalResult = canonical ? value : null;
-        resultJson = value.json();
-        return decoded;
+        return (T) read(value);
       }
       checkFailure((Result.Failure) result);
     } catch (Incarnation.ThreadDiscarded discarded) {
@@ -445,6 +449,33 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       throw malformed(invalid);
     }
     throw new WorkerFailure(GatewayFailures.unwrap((Result.Failure) result));
+  }
+
+  /** Decodes a worker's value. Returns null if it is a {@link Mismatch}. */
+  private @Nullable Object read(Result.Value value) {
+    String what = "the result of " + type;
+    Object decoded = null;
+    try {
+      decoded = context.decoder().decode(what, type.resultType(), value.json());
+      TaskResults.check(context, type, input, value.json());
+      boolean canonical =
+          context.encodeResult("what effect " + type.name() + " returned", type.resultType(), decoded)
+                  instanceof Result.Value again
+              && Arrays.equals(again.json(), value.json());
+      canonicalResult = canonical ? value : null;
+    } catch (PayloadException unfit) {
+      // Only plain JSON may be recorded.
+      var _ = Payloads.ofRequests().decode(what, Object.class, value.json());
+      // The message may quote the value, and neither warnings nor responses are sealed.
+      String reason =
+          envelopes.areSecret()
+              ? what + " does not fit " + type.resultType().getTypeName()
+              : Texts.cut(String.valueOf(unfit.getMessage()), Result.Failure.MAX_MESSAGE);
+      mismatch = new Mismatch(value, reason);
+      offer.rejectResult(new Tasks.Receipt(Tasks.Verdict.MALFORMED, reason + ". The result is recorded, and blocks its run"));
+    }
+    resultJson = value.json();
+    return mismatch == null ? decoded : null;
   }
 
   /**

@@ -4,11 +4,13 @@ import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.replica.Incarnation;
+import io.raftoral.workflow.internal.payload.IncomingJson;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.UnknownProperties;
 import io.raftoral.workflow.internal.wire.Result;
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,7 @@ final class ResultCodec<T extends @Nullable Object> {
   private final String name;
   private final Type type;
   private final boolean fromWorker;
+  private final BooleanSupplier allowsNull;
 
   /** The result that {@link #encode} has verified, and its decoded value. */
   private @Nullable Result verifiedResult;
@@ -32,10 +35,11 @@ final class ResultCodec<T extends @Nullable Object> {
 
   /** Creates the codec; {@code kind} and {@code name} identify the operation in messages. */
   ResultCodec(RunEnvironment context, String kind, String name, Type type) {
-    this(context, kind, name, type, false);
+    this(context, kind, name, type, false, () -> false);
   }
 
-  ResultCodec(RunEnvironment context, String kind, String name, Type type, boolean fromWorker) {
+  ResultCodec(RunEnvironment context, String kind, String name, Type type, boolean fromWorker, BooleanSupplier allowsNull) {
+    this.allowsNull = allowsNull;
     this.fromWorker = fromWorker;
     this.context = context;
     this.kind = kind;
@@ -69,15 +73,16 @@ final class ResultCodec<T extends @Nullable Object> {
   }
 
   /**
-   * Returns the result to record for JSON that an operator has written. It must have exactly the
-   * type's properties, because a forgotten amount would silently be read as zero.
+   * Returns the result to record for JSON that an operator has written. It must be what the type
+   * would write: a forgotten amount would silently be read as zero, and a number as a time in 1970.
    *
    * @throws PayloadException if the JSON does not fit the type
    */
   Result.Value encodeSupplied(byte[] json) {
     String what = "the result of step " + name;
     boolean isNull = Payloads.ofRequests().decode(what, Object.class, json) == null;
-    if (isNull != (type == Void.class)) {
+    Object value = context.decoder().decode(what, type, json);
+    if (type == Void.class ? !isNull : isNull && value == null && !allowsNull.getAsBoolean()) {
       throw new PayloadException(
           "step "
               + name
@@ -85,8 +90,7 @@ final class ResultCodec<T extends @Nullable Object> {
                   ? " needs a result of type " + type.getTypeName()
                   : " returns nothing, so it takes no result"));
     }
-    byte[] canonical =
-        context.payloads().encode(what, type, context.decoder().decode(what, type, json));
+    byte[] canonical = context.payloads().encode(what, type, value);
     List<String> unknown = UnknownProperties.pathsOnlyIn(json, canonical);
     List<String> missing = UnknownProperties.pathsOnlyIn(canonical, json);
     if (!unknown.isEmpty() || !missing.isEmpty()) {
@@ -97,6 +101,14 @@ final class ResultCodec<T extends @Nullable Object> {
               + (unknown.isEmpty() ? "" : "; unknown properties: " + unknown)
               + (missing.isEmpty() ? "" : "; missing properties: " + missing));
     }
+    String conversion =
+        IncomingJson.findConversion(json, canonical, !context.services().config().envelopes().areSecret());
+    // Clients write some enums differently.
+    if (conversion != null
+        && IncomingJson.findConversion(json, Payloads.ofRequests().encode(what, type, value), false) != null) {
+      throw new PayloadException(what + " is not what " + type.getTypeName() + " would write: " + conversion);
+    }
+    IncomingJson.check(what, type, json);
     Result.Value result = new Result.Value(canonical);
     var _ = read(result);
     return result;
@@ -112,6 +124,16 @@ final class ResultCodec<T extends @Nullable Object> {
       throw expected;
     } catch (Throwable failed) {
       throw new PayloadException("reading the result threw " + failed.getClass().getName());
+    }
+  }
+
+  /** Whether this build can decode a result without blocking. */
+  boolean canRead(Result.Value value) {
+    try {
+      var _ = read(value);
+      return true;
+    } catch (PayloadException _) {
+      return false;
     }
   }
 

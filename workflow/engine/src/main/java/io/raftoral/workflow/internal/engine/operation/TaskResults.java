@@ -1,41 +1,29 @@
 package io.raftoral.workflow.internal.engine.operation;
 
-import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TaskType;
-import io.raftoral.workflow.internal.payload.PropertyNames;
+import io.raftoral.workflow.internal.payload.IncomingJson;
 import io.raftoral.workflow.internal.payload.RoundedIntegers;
-import org.slf4j.Logger;
 
 /** Checks a worker's result before it is recorded. Replay never repeats these checks. */
 final class TaskResults {
-  private static final Logger LOG = QueuedLog.of(TaskResults.class);
-
   private TaskResults() {}
 
   /**
-   * Rejects a decodable result whose data would not reach the workflow, and logs a suspicious one
-   * that may be correct.
+   * Checks a decodable result.
    *
-   * @param canonical whether this build would write the same JSON, whose names therefore fit
+   * @throws PayloadException if the workflow would probably not receive what the worker meant
    */
-  static void check(
-      RunEnvironment context, TaskType<?, ?> type, byte[] input, byte[] result, boolean canonical) {
-    // A result that uses another build's property names is not rejected. It is recorded, and blocks
-    // the run until the code is fixed.
-    if (!canonical
-        && !isRenamed(context, type, result)
-        && PropertyNames.check("the result of " + type, type.resultType(), result)) {
-      LOG.warn(
-          "The result of {} of {} has none of the properties of {}, so the workflow receives only zeros and nulls",
-          type,
-          context.workflowId(),
-          type.resultType().getTypeName());
+  static void check(RunEnvironment context, TaskType<?, ?> type, byte[] input, byte[] result) {
+    // A result that uses another build's property names blocks the run when it is read.
+    if (!isRenamed(context, type, result)) {
+      IncomingJson.checkResult("the result of " + type, type.resultType(), result);
     }
     if (RoundedIntegers.occurIn(result, input)) {
-      LOG.warn(
-          "The result of {} of {} has an integer of its input rounded to a double. If the worker parses JSON numbers as doubles, it must use values=text",
-          type,
-          context.workflowId());
+      throw new PayloadException(
+          "the result of "
+              + type
+              + " has an integer of its input rounded to a double. If the worker parses JSON numbers as doubles, it must use values=text");
     }
   }
 

@@ -23,6 +23,7 @@ import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.payload.DecodingErrors;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.IncomingJson;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.TransferScope;
 import io.raftoral.workflow.internal.payload.TypedValue;
@@ -261,6 +262,7 @@ final class Queries {
               Payloads.ofRequests()
                   .withNumbersOf(info.rules().edition())
                   .decode("the argument of " + what, query.argumentType(), json);
+      IncomingJson.check("the argument of " + what, query.argumentType(), json);
       hasReadState = true;
       R answer;
       try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(info)) {

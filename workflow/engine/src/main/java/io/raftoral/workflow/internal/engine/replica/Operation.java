@@ -46,7 +46,7 @@ public sealed interface Operation {
       case Assign a ->
           recorded instanceof Outcome.Assigned r
               && r.variable().equals(a.variable)
-              && (!(r.result() instanceof Result.Value v) || Arrays.equals(v.json(), a.json));
+              && (!(r.result() instanceof Result.Value v) || a.value.isSameAs(a.json, v.json()));
       case Effect e ->
           recorded instanceof Outcome.EffectDone r
                   && r.name().equals(e.name)
@@ -62,25 +62,25 @@ public sealed interface Operation {
       case UpdateResponse a ->
           recorded instanceof Outcome.Answered r
               && r.requestId().equals(a.requestId)
-              && isSameResult(a.result, r.result());
+              && isSameResult(a.value, a.result, r.result());
       case Fork f ->
           recorded instanceof Outcome.Forked r && r.join() == f.join && r.children() == f.children;
       case AwaitJoin j ->
           recorded instanceof Outcome.Joined || isHandledSignal(j.signals, recorded);
       case Join j -> recorded instanceof Outcome.Joined r && r.decidedBy() == j.decidedBy;
       case BranchEnd b ->
-          recorded instanceof Outcome.BranchEnded r && isSameResult(b.result, r.result());
+          recorded instanceof Outcome.BranchEnded r && isSameResult(null, b.result, r.result());
       case StartChild c ->
           recorded instanceof Outcome.ChildStarted r
                   && r.start().workflowId().equals(c.start.workflowId())
                   && r.start().type().equals(c.start.type())
-                  && Arrays.equals(r.start().input(), c.start.input())
+                  && c.input.isSameAs(c.start.input(), r.start().input())
               || recorded instanceof Outcome.ChildEnded refused
                   && refused.workflowId().equals(c.start.workflowId());
       case Send s ->
           recorded instanceof Outcome.MessageSent r
               && s.hasTargetOf(r)
-              && (r.isCancel() || Arrays.equals(r.value(), s.message.value()));
+              && (r.isCancel() || isSameResult(s.value, new Result.Value(s.message.value()), new Result.Value(r.value())));
       case MarkVersion v ->
           recorded instanceof Outcome.VersionMarked r
               && r.changeId().equals(v.changeId)
@@ -92,7 +92,7 @@ public sealed interface Operation {
               // A timeout determines the run's end, whatever the code returns.
               && (r.status() == RunStatus.TIMED_OUT
                   || r.status() == e.end.status()
-                      && isSameResult(e.end.result(), r.result())
+                      && isSameResult(e.value, e.end.result(), r.result())
                       && r.transfersChildren() == e.end.transfersChildren()
                   // The active node failed the run because not all members supported handing over
                   // children yet.
@@ -190,7 +190,10 @@ public sealed interface Operation {
    * Compares values by content, but failures only by type: messages may differ harmlessly, for
    * example in an address.
    */
-  private static boolean isSameResult(Result computed, Result stored) {
+  private static boolean isSameResult(@Nullable TypedValue value, Result computed, Result stored) {
+    if (value != null && computed instanceof Result.Value json && stored instanceof Result.Value other) {
+      return value.isSameAs(json.json(), other.json());
+    }
     return computed instanceof Result.Failure m && stored instanceof Result.Failure t
         ? m.type().equals(t.type())
         : computed.equals(stored);

@@ -29,8 +29,9 @@ import io.raftoral.workflow.internal.engine.state.model.RunHead;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.payload.DecodingErrors;
+import io.raftoral.workflow.internal.payload.IncomingJson;
 import io.raftoral.workflow.internal.payload.Payloads;
-import io.raftoral.workflow.internal.payload.PropertyNames;
+import io.raftoral.workflow.internal.payload.TypedValue;
 import io.raftoral.workflow.internal.payload.UnknownProperties;
 import io.raftoral.workflow.internal.support.SignalTypes;
 import io.raftoral.workflow.internal.wire.CompletionToken;
@@ -269,7 +270,7 @@ final class Commands {
     RunInfo target = reader.info(id);
     if (target != null) {
       StaleCompletions.check(reader, target, signal);
-      checkMessageSchema(target.type(), target.version(), signal.name(), json);
+      checkMessageSchema(target.type(), target.version(), signal.name(), signal.update(), json);
     }
     boolean validated = false;
     if (signal.update()) {
@@ -380,7 +381,9 @@ final class Commands {
     try {
       var _ = info.payloads().decode("the value of signal " + signal, type, json);
       if (CompletionToken.isResponse(signal)) {
-        PropertyNames.check("the response", type, json);
+        IncomingJson.checkResult("the response", type, json);
+      } else if (messageType(info.type(), info.version(), signal) == null) {
+        IncomingJson.check("the value of signal " + signal, type, json);
       }
     } catch (PayloadException unreadable) {
       throw new RefusedException(
@@ -496,7 +499,7 @@ final class Commands {
       checkUpdateDeclared(
           startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
     }
-    checkMessageSchema(start.type(), version, startRequest.signal(), json);
+    checkMessageSchema(start.type(), version, startRequest.signal(), startRequest.update(), json);
     return new Command.StartWithOptions(
         start,
         startRequest.requestId(),
@@ -667,11 +670,9 @@ final class Commands {
               + max
               + " bytes");
     }
-    if (UnknownProperties.of(inputJson, canonical).isEmpty()) {
-      return canonical;
-    }
+    boolean isLossless = UnknownProperties.of(inputJson, canonical).isEmpty();
     String rename =
-        capabilities
+        isLossless ? null : capabilities
             .deployments()
             .schemas()
             .changes(type.name(), type.version())
@@ -683,18 +684,38 @@ final class Commands {
               + " was written for another build: "
               + rename);
     }
-    return inputJson;
+    checkIncoming("the input for workflow type " + type.name(), type.inputType(), inputJson);
+    return isLossless ? canonical : inputJson;
   }
 
-  /** Rejects a signal or update whose name or properties belong to another build. */
-  private void checkMessageSchema(String workflowType, int version, String name, byte[] json) {
+  private static void checkIncoming(String what, Type type, byte[] json) {
+    try {
+      IncomingJson.check(what, type, json);
+    } catch (PayloadException misread) {
+      throw RequestErrors.badRequest(String.valueOf(misread.getMessage()));
+    }
+  }
+
+  private @Nullable Type messageType(String workflowType, int version, String name) {
     WorkflowType<?, ?> workflow = types.find(workflowType, version);
-    Type type = workflow == null ? null : SchemaRegistry.messageType(workflow, name);
-    SchemaChanges changes = capabilities.deployments().schemas().changes(workflowType, version);
+    return workflow == null ? null : SchemaRegistry.messageType(workflow, name);
+  }
+
+  /** Rejects a signal or update whose name or properties are misspelled, or another build's. */
+  private void checkMessageSchema(String workflowType, int version, String name, boolean isUpdate, byte[] json) {
+    Type type = messageType(workflowType, version, name);
+    SchemaRegistry schemas = capabilities.deployments().schemas();
+    SchemaChanges changes = schemas.changes(workflowType, version);
     String problem = type == null ? changes.checkMessageName(name) : changes.checkJson(type, json);
+    if (problem == null && !isUpdate && !name.isEmpty()) {
+      problem = schemas.checkSignalName(workflowType, version, name);
+    }
     if (problem != null) {
       throw RequestErrors.badRequest(
           "\"" + name + "\" was not sent to workflow type " + workflowType + ": " + problem);
+    }
+    if (type != null) {
+      checkIncoming("the value of " + (isUpdate ? "update " : "signal ") + name, type, json);
     }
   }
 
@@ -707,7 +728,7 @@ final class Commands {
 
   /**
    * Compares a stored input with a canonical one. The stored input is canonicalized again, because
-   * the input class may have gained fields since it was written. The stored input may have further
+   * the input class may have gained fields since it was written. The order of maps and sets is ignored. The stored input may have further
    * properties that this build does not know.
    */
   private boolean isSameInput(
@@ -723,8 +744,11 @@ final class Commands {
     }
     try {
       byte[] canonical = reencodeInput(type, edition, json);
-      return Arrays.equals(reencodeInput(type, edition, storedJson), canonical)
-          && UnknownProperties.of(storedJson, canonical)
+      byte[] stored = reencodeInput(type, edition, storedJson);
+      Payloads payloads = Payloads.ofRequests().withNumbersOf(edition);
+      return new TypedValue(payloads, type.inputType(), payloads.decode("the input", type.inputType(), canonical))
+              .isSameAs(canonical, stored)
+          && UnknownProperties.of(storedJson, stored)
               .containsAll(UnknownProperties.of(json, canonical));
     } catch (RaftoralException unreadable) {
       return false;
@@ -963,9 +987,10 @@ final class Commands {
       return sealInput(json);
     }
     // Compared in both directions, because the replacement may remove a property that this build
-    // does not know.
+    // does not know. It may also change only the order of a map or set.
     return isSameInput(type, CURRENT_EDITION, resealed, json)
             && isSameInput(type, CURRENT_EDITION, json, storedJson)
+            && Arrays.equals(reencodeInput(type, CURRENT_EDITION, storedJson), reencodeInput(type, CURRENT_EDITION, json))
         ? resealed
         : sealInput(json);
   }

@@ -25,6 +25,7 @@ import io.raftoral.workflow.internal.engine.state.store.LineageReader;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import io.raftoral.workflow.internal.engine.task.TaskBoard;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.MessageHash;
 import io.raftoral.workflow.internal.payload.TransferScope;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Format;
@@ -614,12 +615,17 @@ public final class EngineRequests {
         && Arrays.equals(existingRun.startInput(), info.startInput())) {
       // If the inputs were equal, the command would have reused the run's stored bytes.
       comparison = Envelopes.Comparison.DIFFERENT;
+    } else if (comparison == Envelopes.Comparison.DIFFERENT
+        && existingRun == null
+        && info.type().equals(start.type())
+        && !MessageHash.of(info.startInput()).differsFrom(MessageHash.of(start.input()))) {
+      comparison = Envelopes.Comparison.UNKNOWN;
     }
     if (comparison == Envelopes.Comparison.SAME) {
       answer.complete(new Answer.Started(info.run()));
     } else if (comparison == Envelopes.Comparison.UNKNOWN) {
-      // Two concurrent starts were encrypted with different keys. The retry finds the run and
-      // compares its input.
+      // Two concurrent starts were encrypted with different keys, or differ in the order of a map.
+      // The retry finds the run and compares its input.
       answer.completeExceptionally(
           new RefusedException(
               RefusedException.Code.NO_LEADER,

@@ -13,6 +13,9 @@ final class Advice {
   /** Marks a call of something that the workflow's constructor was given. */
   static final String ON_INJECTED_OBJECT = " on a constructor argument";
 
+  /** Marks a memory, model or retriever that LangChain4j would use on every node. */
+  static final String INJECTED = "an injected ";
+
   /** Marks a side effect in a class that is not woven. */
   static final String UNWOVEN = " of a class that is not a workflow";
 
@@ -85,6 +88,14 @@ final class Advice {
               Rule.WAIT,
               ".*(Queue|Deque)\\..*",
               "use Workflow.receive(\"signal\", …), or Workflow.await(() -> …) with a list that a @Signal method fills"),
+          fix(
+              Rule.STATIC_STATE,
+              ".*" + INJECTED + ".*Memory.*",
+              "create the memory in the constructor, so that each run has its own"),
+          fix(
+              Rule.STATIC_STATE,
+              ".*" + INJECTED + ".*",
+              "wrap a chat model with DurableServices.model, and call anything else in a @SideEffect method"),
           fix(Rule.RANDOM, "(UUID|Generators|JdkIdGenerator).*", "use Workflow.randomUuid()"),
           fix(
               Rule.RANDOM,
@@ -163,6 +174,9 @@ final class Advice {
   static String why(Finding finding) {
     if (finding.what().startsWith("@SideEffect ")) {
       return "its annotation has no effect there, so every replica calls it";
+    }
+    if (finding.what().contains(INJECTED)) {
+      return "all runs share it, and every node and every replay uses it again";
     }
     if (finding.what().endsWith(IN_ORIGINAL)) {
       return "a run's object belongs to a woven copy of its class, so the call throws ClassCastException";

@@ -5,6 +5,7 @@ import io.raftoral.workflow.lint.Rule;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,8 @@ final class CallRules {
           ".*(List|Deque|Queue|Vector|Stack|Collection|Linked.*|StringBu.*|StringJoiner)");
   private static final Pattern CONCURRENT_TYPES =
       Pattern.compile("java/util/concurrent/(atomic/.*|Concurrent(Hash|SkipList).*)");
+  private static final Pattern AGENT_PARTS =
+      Pattern.compile(".*(ChatMemory(Provider|Store)?|(Chat|Moderation)Model|ContentRetriever|RetrievalAugmentor)");
   private static final Set<String> FORMATTERS =
       Set.of("java/util/Formatter", "java/io/PrintStream", "java/io/PrintWriter");
   private static final Set<String> STRING_CONVERSIONS =
@@ -77,6 +80,8 @@ final class CallRules {
         && !isService
         && (isAtomic || MUTATORS.matcher(call.name()).matches() || isStateful(call))) {
       visit.report(Rule.STATIC_STATE, call.shown() + " on " + holder, line);
+    } else if (sharedAgentPart(call) instanceof String part) {
+      visit.report(Rule.STATIC_STATE, call.shown() + " with " + Advice.INJECTED + part, line);
     } else if (isParallel(call)) {
       visit.report(Rule.THREAD, call.shown() + " in parallel", line);
     } else if (call.isOf("javax/crypto/Cipher", "init") && isRandomEncryption(call)) {
@@ -84,6 +89,17 @@ final class CallRules {
     } else {
       checkFormat(visit, call, line);
     }
+  }
+
+  /** Returns the class of an injected object that a LangChain4j call would use as it is, or null. */
+  private static @Nullable String sharedAgentPart(MethodCall call) {
+    return !call.owner().startsWith("dev/langchain4j/")
+        ? null
+        : Stream.concat(Stream.ofNullable(call.receiver()), call.arguments().stream())
+            .map(Value::injectedType)
+            .filter(type -> type != null && AGENT_PARTS.matcher(type).matches())
+            .findFirst()
+            .orElse(null);
   }
 
   /** Whether the call's arguments ask for several threads. */
