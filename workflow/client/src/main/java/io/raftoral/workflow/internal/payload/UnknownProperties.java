@@ -4,6 +4,7 @@ import io.raftoral.workflow.PayloadException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -117,7 +118,7 @@ public final class UnknownProperties {
   /**
    * Returns the input for the next run after a continue-as-new, with the unknown properties of the
    * previous input at the same paths. A list element keeps its unknown properties only if the list
-   * is unchanged, because elements have no other identity.
+   * has the same elements, because elements have no other identity.
    *
    * @param previous the input of the run that ends, which this build can decode as {@code type}
    * @param next the encoding of the input that the code has passed, as {@code type}
@@ -135,7 +136,8 @@ public final class UnknownProperties {
           JsonTrees.parse(previous, keepsOrder),
           JsonTrees.parse(known),
           merged,
-          type instanceof Payloads.Parts);
+          type instanceof Payloads.Parts,
+          keepsOrder);
       byte[] json = JsonTrees.write(merged);
       // An alias looks like an unknown property, but would overwrite the new value.
       return Arrays.equals(payloads.reencode(type, json), payloads.reencode(type, next))
@@ -146,7 +148,7 @@ public final class UnknownProperties {
     }
   }
 
-  private static void merge(Object original, Object known, Object target, boolean isParameterList) {
+  private static void merge(Object original, Object known, Object target, boolean isParameterList, boolean keepsOrder) {
     Map<String, Object> properties = JsonTrees.properties(original);
     Map<String, Object> knownProperties = JsonTrees.properties(known);
     Map<String, Object> targets = JsonTrees.properties(target);
@@ -157,22 +159,33 @@ public final class UnknownProperties {
         if (knownValue == null && !value.equals(JsonTrees.NULL)) {
           targets.putIfAbsent(name, value);
         } else if (knownValue != null && targetValue != null) {
-          merge(value, knownValue, targetValue, false);
+          merge(value, knownValue, targetValue, false, keepsOrder);
         }
       });
     } else if (original instanceof List<?> elements
         && known instanceof List<?> knownElements
         && target instanceof List<?> targetElements
         && elements.size() == knownElements.size()
-        && elements.size() == targetElements.size()
-        && (isParameterList || known.equals(target))) {
-      for (int i = 0; i < elements.size(); i++) {
+        && elements.size() == targetElements.size()) {
+      List<?> aligned =
+          isParameterList || known.equals(target)
+              ? targetElements
+              : keepsOrder ? inOrderOf(knownElements, targetElements) : List.of();
+      for (int i = 0; i < aligned.size(); i++) {
         int at = isParameterList ? i : indexAfterEncoding(elements.get(i), i, knownElements);
         if (at >= 0) {
-          merge(elements.get(i), knownElements.get(at), targetElements.get(at), false);
+          merge(elements.get(i), knownElements.get(at), aligned.get(at), false, keepsOrder);
         }
       }
     }
+  }
+
+  /** Reorders the elements of a copied set. The result is empty if they are other elements. */
+  private static List<?> inOrderOf(List<?> known, List<?> target) {
+    Map<Object, Object> copies = new HashMap<>();
+    target.forEach(each -> copies.put(each, each));
+    List<?> aligned = known.stream().map(copies::remove).toList();
+    return aligned.contains(null) ? List.of() : aligned;
   }
 
   /**
