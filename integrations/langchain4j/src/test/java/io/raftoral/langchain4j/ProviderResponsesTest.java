@@ -41,9 +41,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -109,6 +111,7 @@ class ProviderResponsesTest {
   private Budget budget = Budget.UNLIMITED;
   private Duration clientTimeout = Duration.ofMinutes(1);
   private String question = "question";
+  private @Nullable Integer tokenLimit;
 
   @AfterEach
   void close() {
@@ -149,6 +152,7 @@ class ProviderResponsesTest {
                   .returnThinking(true)
                   .sendThinking(true)
                   .logResponses(true)
+                  .maxCompletionTokens(tokenLimit)
                   .build());
       case "OpenAI stream" ->
           durable.model(
@@ -179,6 +183,7 @@ class ProviderResponsesTest {
       case "Anthropic" ->
           durable.model(
               AnthropicChatModel.builder()
+                  .maxTokens(tokenLimit)
                   .httpClientBuilder(http)
                   .baseUrl(url)
                   .apiKey("dummy")
@@ -333,6 +338,18 @@ class ProviderResponsesTest {
         });
     assertThatThrownBy(() -> run(kind, 1)).hasMessageContaining("while it requested tool refund");
     assertThat(provider.requests).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"OpenAI,question", "Anthropic,question", "OpenAI," + IN_EFFECT})
+  void textThatWasCutOffIsAcceptedOnlyAtTheCallersTokenLimit(String kind, String asked) {
+    question = asked;
+    provider.respond(complete(kind).replace("end_turn", "max_tokens").replace("'stop'", "'length'"));
+    assertThatThrownBy(() -> run(kind, 1)).hasMessageContaining("was cut off");
+    assertThat(provider.requests).hasSize(1);
+
+    tokenLimit = 1;
+    assertThat(run(kind, 1)).isEqualTo("ok");
   }
 
   /** LangChain4j calls DeepSeek through its OpenAI models. */

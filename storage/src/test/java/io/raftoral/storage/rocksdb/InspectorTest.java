@@ -252,6 +252,19 @@ class InspectorTest {
   }
 
   @Test
+  void refusesAStateWhoseSnapshotIsOnlyPartlyInstalled() throws IOException {
+    try (DataDirectory data = DataDirectory.open(directory, N1);
+        DiskLogStore _ = DiskLogStore.open(data.logPath(), LogLayout.values()[0], LogStoreOptions.DEFAULTS);
+        RocksStateStore _ = RocksStateStore.open(data.statePath())) {
+      IncomingRange range = IncomingRange.create(data.statePath(), new byte[] {1}, new byte[] {2});
+      Inspector.open(directory).close();
+
+      range.commit();
+      assertThatThrownBy(() -> Inspector.open(directory)).hasMessageContaining("is installing a snapshot");
+    }
+  }
+
+  @Test
   void rejectsADirectoryWithoutNodeData() throws IOException {
     Files.createDirectories(directory);
     assertThatThrownBy(() -> Inspector.open(directory)).isInstanceOf(StorageException.class);

@@ -505,15 +505,17 @@ class HttpWorkerTest {
   }
 
   @Test
-  void aResultThatCannotBeRecordedFailsTheTaskWithoutARetry() {
+  void aMistypedResultBlocksItsRunAndAnOversizedOneFailsItsTask() {
     start("mistyped");
     assertProblem(
         send(take("mistyped"), "result", "{\"value\": [1, 2]}"),
         422,
         "RESULT_MALFORMED",
         "mistyped");
-    assertThat(console.get("/runs/mistyped/result", READER).body())
-        .contains("FAILED", "PayloadException");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() ->
+            assertThat(console.get("/runs/mistyped", READER).body()).contains("the run has not failed"));
     for (int kilobytes : new int[] {1_100, 3_500}) {
       String task = "large-" + kilobytes;
       start(task);

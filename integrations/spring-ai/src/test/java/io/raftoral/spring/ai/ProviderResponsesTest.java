@@ -324,10 +324,33 @@ class ProviderResponsesTest {
     assertThat(provider.requests).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"length,client", "length,model", "length,stream", "length,side effect", "content_filter,client"})
+  void textThatWasCutOffFailsWithoutARetry(String finish, String api) {
+    provider.respond(
+        api.equals("client") || api.equals("model")
+            ? openAi("'content':'Yes'", finish, USAGE)
+            : events(PARTIAL, openAiChunk("", "'" + finish + "'"), "[DONE]"));
+    assertThatThrownBy(() -> run(model("OpenAI"), api, 1)).hasMessageContaining("was cut off");
+    assertThat(provider.requests).hasSize(1);
+  }
+
   @Test
-  void textThatReachedTheTokenLimitIsRecordedWithItsFinishReason() {
+  void aLibrarysDefaultTokenLimitIsNotTheCallers() {
+    provider.respond(
+        "{'id':'a','type':'message','role':'assistant','model':'m','content':[{'type':'text','text':'Yes'}],'stop_reason':'max_tokens','usage':{'input_tokens':1,'output_tokens':2}}");
+    AnthropicChatOptions options = AnthropicChatOptions.builder().baseUrl(provider.url()).apiKey("dummy").model("m").build();
+    assertThatThrownBy(() -> run(AnthropicChatModel.builder().options(options).build(), "client", 1))
+        .hasMessageContaining("was cut off");
+    assertThat(run(model("Anthropic"), "model", 1)).isEqualTo("Yes");
+  }
+
+  @Test
+  void textThatReachedTheCallersTokenLimitIsRecordedWithItsFinishReason() {
     provider.respond(openAi("'content':'Yes'", "length", USAGE));
-    assertThat(run(model("OpenAI"), "client", 1)).isEqualTo("Yes");
+    OpenAiChatOptions options =
+        OpenAiChatOptions.builder().baseUrl(provider.url()).apiKey("dummy").model("m").maxCompletionTokens(1).build();
+    assertThat(run(OpenAiChatModel.builder().options(options).build(), "client", 1)).isEqualTo("Yes");
     assertThat(charged)
         .singleElement()
         .satisfies(answer -> assertThat(answer.messages().getFirst().finish()).isEqualTo("LENGTH"));

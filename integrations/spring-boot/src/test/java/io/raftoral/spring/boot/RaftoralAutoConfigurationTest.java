@@ -257,7 +257,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void misspelledAndMisleadingPropertiesAreReported() {
+  void misspelledPropertiesAreReported() {
     withEnvironment(
             Map.of(
                 "RAFTORAL_ELECTION_TIMEOUT",
@@ -272,10 +272,6 @@ class RaftoralAutoConfigurationTest {
                 "tcp://10.0.0.1:7101"))
         .withPropertyValues(
             "raftoral.encryption-key=keys",
-            "raftoral.client.timeout=30000",
-            "raftoral.retention=${month:1M}",
-            "raftoral.retention-rules[0].type=Checkout",
-            "raftoral.retention-rules[0].period=6M",
             "raftoral.labels[0]=gpu",
             "raftoral.dataDir=" + directory,
             "raftoral.transactions.create-tables=true",
@@ -290,10 +286,23 @@ class RaftoralAutoConfigurationTest {
                 .containsExactlyInAnyOrder(
                     "raftoral.retension is not a Raftoral property, and is ignored: write raftoral.retention",
                     "raftoral.encryption-key is not a Raftoral property, and is ignored: write raftoral.encryption-keys",
-                    "raftoral.retention=1M means minutes, not months: write 30d, or 1m for minutes",
-                    "raftoral.retention-rules[0].period=6M means minutes, not months: write 180d, or 6m for minutes",
-                    "raftoral.own.thing is not a Raftoral property, and is ignored",
-                    "raftoral.client.timeout=30000 has no unit, and means milliseconds: write one, as in 30s or 30d"));
+                    "raftoral.own.thing is not a Raftoral property, and is ignored"));
+  }
+
+  @Test
+  void ambiguousDurationsAreRefused() {
+    application()
+        .withPropertyValues(
+            "raftoral.client.timeout=30000",
+            "raftoral.retention=${month:1M}",
+            "raftoral.retention-rules[0].type=Checkout",
+            "raftoral.retention-rules[0].period=6M")
+        .run(context ->
+            assertThat(advice(context.getStartupFailure()).replaceAll(" \\(.*?\\)", ""))
+                .contains(
+                    "raftoral.retention=1M could mean months or minutes: write 30d, or 1m for minutes",
+                    "raftoral.retention-rules[0].period=6M could mean months or minutes",
+                    "raftoral.client.timeout=30000 has no unit: write one, as in 30s or 30d"));
   }
 
   @Test

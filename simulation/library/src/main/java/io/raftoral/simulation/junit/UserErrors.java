@@ -75,7 +75,8 @@ final class UserErrors {
    */
   private String explain(DivergedReplica replica) {
     RunProblem problem = replica.problem;
-    if (problem.expected().isEmpty() && problem.actual().isEmpty()) {
+    if (problem.expected().isEmpty() && problem.actual().isEmpty()
+        || !replica.deployed && problem.message().startsWith("this node's code cannot read")) {
       return "workflow " + replica.workflowId + " is blocked: " + problem.message();
     }
     // If only a side effect's arguments differ, the expected and actual operations are equal.

@@ -90,12 +90,12 @@ class DecodedValuesTest {
   }
 
   @Test
-  void aQueryOfStoredStateSeesAMapSortedAsInEarlierReleases() {
+  void aQueryOfStoredStateSeesAMapInItsInsertionOrder() {
     try (VirtualCluster cluster = VirtualCluster.of(3).register(Stock.class).open()) {
       var run = cluster.start(Stock::run, "w");
 
       assertThat(run.result()).isEqualTo("{z=1, a=2} 3");
-      assertThat(run.query("show", String.class)).isEqualTo("{a=2, z=1} 3");
+      assertThat(run.query("show", String.class)).isEqualTo("{z=1, a=2} 3");
     }
   }
 }

@@ -165,13 +165,16 @@ class OutsideValuesTest {
   }
 
   @Test
-  void aRequestSetsAFieldThatTheConstructorComputed() {
+  void aRequestCannotSetAFieldThatTheConstructorComputed() {
     var type = WorkflowType.of("w", 1, Line.class, Integer.class, (_, line) -> line.getTotal());
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
       RaftoralClient client = cluster.client();
       String line = "{\"quantity\":3,\"cents\":500,\"total\":%s}";
 
-      assertThat(client.start("w", "w", line.formatted("500")).result()).isEqualTo("500");
+      assertThat(client.start("w", "w", line.formatted("1500")).result()).isEqualTo("1500");
+      assertThatThrownBy(() -> client.start("w", "forged", line.formatted("1")))
+          .isInstanceOf(RefusedException.class)
+          .hasMessageContaining("contradicts the value that the constructor computes");
       assertThatThrownBy(() -> client.start("w", "unreadable", line.formatted("\"$15\"")))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("total");
@@ -190,10 +193,12 @@ class OutsideValuesTest {
   }
 
   @Test
-  void anApplicationsDeserializerMayDropAFraction() {
+  void anApplicationsDeserializerCannotDropAFraction() {
     var type = WorkflowType.of("w", 1, Event.class, String.class, (_, event) -> event.toString());
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
-      assertThat(cluster.client().start("w", "w", "{\"at\":19.99,\"@type\":\"Seen\"}").result())
+      assertThatThrownBy(() -> cluster.client().start("w", "x", "{\"at\":19.99,\"@type\":\"Seen\"}"))
+          .hasMessageContaining("has a number that does not fit");
+      assertThat(cluster.client().start("w", "w", "{\"at\":19.0,\"@type\":\"Seen\"}").result())
           .isEqualTo("\"Seen[at=19]\"");
     }
   }

@@ -248,11 +248,13 @@ class UserErrorsTest {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(approval).build().open()) {
       SimulatedRun<String> run = cluster.start(approval, "w", "");
       cluster.client().signal("w", "approve", "r1", "[1]");
-      cluster.client().signal("w", "aprove", "r2", "true");
+      assertThatThrownBy(() -> cluster.client().signal("w", "aprove", "r2", "true"))
+          .hasMessageContaining("it has no such signal; it receives [approve]");
+      cluster.client().signal("w", "accept", "r3", "true");
       assertThatThrownBy(run::result)
           .isInstanceOf(AssertionError.class)
           .hasMessageContaining("it waits for signal approve")
-          .hasMessageContaining("was sent aprove, which it does not receive")
+          .hasMessageContaining("was sent accept, which it does not receive")
           .hasMessageContaining("could not read signal approve [1]");
     }
   }

@@ -16,7 +16,6 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.ai.chat.client.ChatClient;
@@ -26,8 +25,6 @@ import org.springframework.ai.rag.preretrieval.query.transformation.RewriteQuery
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
@@ -126,13 +123,10 @@ class OtherBeansModelCallsTest {
   }
 
   @Test
-  @ExtendWith(OutputCaptureExtension.class)
-  void anUnwrappedModelWarnsOnlyOutsideASideEffect(CapturedOutput log) {
-    assertThat(client.start(Router::run, "inside", true).result()).isEqualTo("ouioui");
-    client.start(Writer::run, "wrapped", "client").result();
-    assertThat(log.getAll()).doesNotContain("is not durable");
+  void anUnwrappedModelIsRefusedOutsideASideEffect() {
+    assertThatThrownBy(client.start(Router::run, "outside", false)::result).hasMessageContaining("is not durable");
+    assertThat(PROVIDER.requests()).isEmpty();
 
-    assertThat(client.start(Router::run, "outside", false).result()).isEqualTo("ouioui");
-    assertThat(log.getAll()).containsOnlyOnce("is not durable").contains("Workflow \"outside\"");
+    assertThat(client.start(Router::run, "inside", true).result()).isEqualTo("ouioui");
   }
 }

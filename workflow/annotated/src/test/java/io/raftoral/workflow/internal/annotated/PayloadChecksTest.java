@@ -151,19 +151,25 @@ class PayloadChecksTest {
   static class Monthly {
     public void run() {
       remind();
-      new Mail().send();
     }
 
     @SideEffect(timeout = "5m", retry = @Retry(attempts = 2, backoff = "2M"))
     void remind() {}
   }
 
+  @DistributedWorkflow
+  static class Quarterly {
+    public void run() {
+      new Mail().send();
+    }
+  }
+
   @Test
-  void aDurationThatLooksLikeMonthsIsReported() {
-    assertThat(logOfRegistering(Monthly.class))
-        .containsOnlyOnce("Monthly.remind, retry backoff: 2M means minutes, not months")
-        .containsOnlyOnce("Mail.send, timeout: 3M means minutes")
-        .doesNotContain("timeout: 5m");
+  void aDurationThatLooksLikeMonthsIsRefused() {
+    assertThatThrownBy(() -> WorkflowType.of(Monthly.class))
+        .hasMessageContaining("Monthly.remind, retry backoff: \"2M\" could mean months or minutes");
+    assertThatThrownBy(() -> WorkflowType.of(Quarterly.class))
+        .hasMessageContaining("Mail.send, timeout: \"3M\" could mean months or minutes");
   }
 
   private static String logOfRegistering(Class<?> workflow) {

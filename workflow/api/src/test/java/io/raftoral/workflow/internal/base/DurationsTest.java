@@ -21,7 +21,6 @@ class DurationsTest {
     "1d12h, 129600000",
     "1w 1d 1h 1m 1s 1ms, 694861001",
     "1m30ms, 60030",
-    "1M, 60000",
     "PT1.5S, 1500",
     "pt2m, 120000",
     "0s, 0"
@@ -60,8 +59,8 @@ class DurationsTest {
   }
 
   @Test
-  void onlyAnUppercaseMWarnsAboutMonths() {
-    assertThat(Durations.monthsProblem("3M")).contains("write 90d, or 3m");
+  void onlyAnUppercaseMIsRefusedAsAmbiguous() {
+    assertThatThrownBy(() -> Durations.parse("3M")).hasMessageContaining("write 90d, or 3m");
     for (String text : new String[] {"3m", "PT3M", "1H3M", "3", "M", "0M"}) {
       assertThat(Durations.monthsProblem(text)).as(text).isNull();
     }

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.exc.StreamReadException;
 
 /**
  * Refuses JSON from another program that would be decoded without an error, but not as its sender
@@ -27,7 +28,8 @@ public final class IncomingJson {
   /**
    * Checks an input, a message or an argument. JSON that cannot be decoded is left to the decoder.
    *
-   * @throws PayloadException if a property is misspelled, or contradicts a computed field
+   * @throws PayloadException if a property is misspelled, contradicts a computed field, or would be
+   *     truncated
    */
   public static void check(String what, Type type, byte[] json) {
     try {
@@ -37,6 +39,7 @@ public final class IncomingJson {
       }
       Object tree = JsonTrees.parse(json);
       if (!(type instanceof Payloads.Parts parts)) {
+        checkIntegers(what, type, json, tree);
         PropertyNames.checkSpelling(what, type, tree);
         if (contents.hasSetterlessProperties) {
           ComputedFields.check(what, type, json);
@@ -48,6 +51,22 @@ public final class IncomingJson {
       }
     } catch (JacksonException | IllegalArgumentException reportedByDecoding) {
       // The decoder's message names the field.
+    }
+  }
+
+  /**
+   * Jackson buffers the properties before a type name, and then lets an application's deserializer
+   * truncate their fractions. A sorted tree has the type name first.
+   */
+  private static void checkIntegers(String what, Type type, byte[] json, Object tree) {
+    if (ExactNumbers.mayMatter(json) && Payloads.text(json).contains(ImpliedAnnotations.PROPERTY)) {
+      try {
+        var _ = Payloads.ofRequests().decode(what, type, JsonTrees.write(tree));
+      } catch (PayloadException failed) {
+        if (failed.getCause() instanceof StreamReadException) {
+          throw new PayloadException(what + " has a number that does not fit its type");
+        }
+      }
     }
   }
 

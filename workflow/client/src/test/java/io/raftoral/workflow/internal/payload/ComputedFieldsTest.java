@@ -2,20 +2,27 @@ package io.raftoral.workflow.internal.payload;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.internal.wire.Format;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-@Isolated // replaces System.err
 class ComputedFieldsTest {
   private static final Payloads PAYLOADS = Payloads.of(Format.NEWEST).rejectingLoss();
 
@@ -26,6 +33,8 @@ class ComputedFieldsTest {
     public final double weight;
     public final UUID id = UUID.randomUUID();
     public final List<String> notes = new ArrayList<>();
+    public final String reference = UUID.randomUUID().toString();
+    public final BigDecimal price;
     private final int tax;
     private String status = "new";
 
@@ -35,6 +44,7 @@ class ComputedFieldsTest {
       total = quantity * 500;
       free = quantity == 0;
       weight = quantity;
+      price = BigDecimal.valueOf(total, 2);
       tax = total / 5;
     }
 
@@ -55,6 +65,19 @@ class ComputedFieldsTest {
     }
   }
 
+  static final class Stamped {
+    public final int quantity;
+    public final long createdMs = System.currentTimeMillis();
+    public final LocalDate day = LocalDate.now(ZoneOffset.UTC);
+
+    @JsonCreator
+    Stamped(@JsonProperty("quantity") int quantity) {
+      this.quantity = quantity;
+    }
+  }
+
+  record Cart(List<Line> lines) {}
+
   static String logOf(Runnable code) {
     PrintStream original = System.err;
     ByteArrayOutputStream log = new ByteArrayOutputStream();
@@ -69,32 +92,41 @@ class ComputedFieldsTest {
     return log.toString(UTF_8);
   }
 
+  private static byte[] json(String text) {
+    return text.replace('\'', '"').getBytes(UTF_8);
+  }
+
   @Test
-  void onlyAnOverriddenComputationIsLoggedOnceAndWithoutItsValue() {
+  void generatedAndMutableFieldsKeepTheValuesOfTheirSender() {
     Line honest = new Line(3);
     honest.notes.add("gift");
     honest.pay();
-    assertThat(
-            logOf(
-                () -> PAYLOADS.decode("it", Line.class, PAYLOADS.encode("it", Line.class, honest))))
-        .doesNotContain("overrides");
+    byte[] json = PAYLOADS.encode("it", Line.class, honest);
 
-    byte[] forged =
-        "{'quantity':3,'total':54321,'free':true,'tax':0,'weight':3,'protectedTotal':1}"
-            .replace('\'', '"')
-            .getBytes(UTF_8);
-    String log =
-        logOf(() -> {
-          for (int i = 0; i < 2; i++) {
-            assertThat(PAYLOADS.decode("it", Line.class, forged))
-                .extracting("total", "protectedTotal")
-                .containsExactly(54321, 1500);
-          }
-        });
-    assertThat(log)
-        .containsOnlyOnce("field \"total\"")
-        .containsOnlyOnce("field \"free\"")
-        .containsOnlyOnce("field \"tax\"")
-        .doesNotContain("54321", "weight");
+    IncomingJson.check("it", Line.class, json);
+    IncomingJson.check("it", Line.class, json("{'quantity':3,'price':15,'protectedTotal':1}"));
+    IncomingJson.check("it", Stamped.class, json("{'quantity':3,'createdMs':5,'day':'2020-01-01'}"));
+    assertThat(PAYLOADS.decode("it", Line.class, json)).usingRecursiveComparison().isEqualTo(honest);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"total,54321", "free,true", "tax,0", "weight,2.5", "price,0.01"})
+  void jsonThatContradictsAComputedFieldIsRefusedAtAnyDepth(String field, String value) {
+    String line = "{'quantity':3,'" + field + "':" + value + "}";
+    Map.<Type, String>of(
+            Line.class, line,
+            Cart.class, "{'lines':[{'quantity':1}," + line + "]}",
+            new Payloads.Parts(List.of(String.class, Line.class)), "['a'," + line + "]")
+        .forEach((type, text) ->
+            assertThatThrownBy(() -> IncomingJson.check("it", type, json(text)))
+                .isInstanceOf(PayloadException.class)
+                .hasMessageContaining("computes for field \"" + field + "\""));
+  }
+
+  @Test
+  void aStoredValueIsReadAsItWasWritten() {
+    assertThat(PAYLOADS.decode("it", Line.class, json("{'quantity':3,'total':1}")))
+        .extracting("total")
+        .isEqualTo(1);
   }
 }

@@ -134,7 +134,7 @@ class PropertyEvolutionTest {
     String previous = "{'gifts':[{'item':'tea','for':'Ann'},{'item':'cup','for':'Bob'}]}";
     assertThat(
             carryOver(Basket.class, previous, new Basket(Set.of(new Gift("tea"), new Gift("cup")))))
-        .isEqualTo("{'gifts':[{'for':'Bob','item':'cup'},{'for':'Ann','item':'tea'}]}");
+        .isEqualTo("{'gifts':[{'item':'cup','for':'Bob'},{'item':'tea','for':'Ann'}]}");
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -401,5 +402,43 @@ class RefusedClassesTest {
                 .start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("workflow type OneOfSeveral version 1 is registered 2 times");
+  }
+
+  static class Account {
+    @Update(validator = "check")
+    public void withdraw(int cents) {}
+
+    @SuppressWarnings("UnusedMethod") // the annotation names it
+    private void check(int cents) {
+      Objects.checkIndex(cents, 100);
+    }
+  }
+
+  @DistributedWorkflow
+  static class Savings extends Account {
+    public void run(int cents) {
+      check(cents);
+    }
+
+    private void check(int cents) {
+      Objects.checkIndex(cents, 1_000_000);
+    }
+  }
+
+  @Test
+  void rejectsAPrivateMethodThatWouldReplaceAnInheritedValidator() {
+    assertThatThrownBy(() -> Registration.of(Savings.class, true, LintPolicy.NONE))
+        .hasMessageContaining("Savings.check would replace the validator of @Update Account.withdraw");
+  }
+
+  @DistributedWorkflow
+  static class OnlyAHelper {
+    protected void cleanUp() {}
+  }
+
+  @Test
+  void aLoneProtectedMethodIsNoEntryMethod() {
+    assertThatThrownBy(() -> Registration.of(OnlyAHelper.class, true, LintPolicy.NONE))
+        .hasMessageContaining("has no entry method");
   }
 }

@@ -163,4 +163,19 @@ class MarkerScannerTest {
       assertThat(Announcement.parse(damaged).build().types()).hasSizeLessThanOrEqualTo(2);
     }
   }
+
+  @DistributedWorkflow
+  public static class Base {
+    public boolean run() {
+      return Workflow.changed("inherited");
+    }
+  }
+
+  @DistributedWorkflow
+  public static class Derived extends Base {}
+
+  @Test
+  void findsMarkersInASuperclassThatIsAWorkflowItself() {
+    assertThat(MarkerScanner.markers(WorkflowType.of(Derived.class).code())).containsOnlyKeys("inherited");
+  }
 }

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A run's decoded sets and maps keep the enum order that was deployed when it started. */
+/** A stored format 10 run's decoded sets and maps keep the enum order that was deployed when it started. */
 class ReorderedEnumsTest {
   private static final List<String> SOURCES =
       List.of(
@@ -165,6 +165,18 @@ class ReorderedEnumsTest {
   }
 
   @Test
+  void aNewRunReadsTheOrderOfTheJsonInEveryBuild() throws Exception {
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, EnumLoops.build("ABCDE", shipped));
+    cluster.start("input", INPUT);
+    cluster.start("map", INPUT);
+    cluster.deploy(EnumLoops.build("EDCBA", shipped));
+
+    assertFinishes(cluster, "input", "DAECB");
+    assertFinishes(cluster, "map", "BEADC");
+    cluster.assertNeverBlocked();
+  }
+
+  @Test
   void aStoredFormat7RunReadsTheDeclaredOrder() throws Exception {
     WorkflowType<?, ?>[] older =
         Arrays.stream(build("ABCDE"))
@@ -179,7 +191,9 @@ class ReorderedEnumsTest {
   }
 
   private WorkflowType<?, ?>[] build(String constants) throws ReflectiveOperationException {
-    return EnumLoops.build(constants, shipped);
+    return Arrays.stream(EnumLoops.build(constants, shipped))
+        .map(type -> type.withOldRules(OldRules.NONE.inFormat(10)))
+        .toArray(WorkflowType<?, ?>[]::new);
   }
 
   private void assertFinishes(DeployedCluster cluster, String id, String order) {

@@ -239,8 +239,6 @@ class WorkersTest {
         Map.of(
             "{\"unclosed",
             Verdict.MALFORMED,
-            "[1]",
-            Verdict.MALFORMED,
             "1 2",
             Verdict.MALFORMED,
             "",
