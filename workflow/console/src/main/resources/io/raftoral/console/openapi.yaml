@@ -1410,7 +1410,7 @@ components:
         | 409 | `DUPLICATE_RESULT`: the execution already has a result, and this one was ignored |
         | 410 | `EXECUTION_GONE`: the execution has ended; stop the task |
         | 410 | `STOP_REQUESTED`: the lease was renewed; stop the task, keep sending heartbeats, and then send its result or failure |
-        | 413, 422 | `RESULT_TOO_LARGE`, `RESULT_MALFORMED`: the task has failed, and is not retried |
+        | 413, 422 | `RESULT_TOO_LARGE`: the task has failed. `RESULT_MALFORMED`: the result blocks its run. Neither is retried |
         | 422 | `UPDATE_REFUSED` |
         | 429, 503 | `OVERLOADED`, `NO_LEADER`, `UNAVAILABLE`: not applied; retry |
         | 500 | `FAILED`: a defect, see the console's log |
