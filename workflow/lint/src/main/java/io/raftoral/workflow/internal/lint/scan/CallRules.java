@@ -91,6 +91,11 @@ final class CallRules {
     }
   }
 
+  /** Whether a LangChain4j class keeps state or performs I/O, although its methods may be called. */
+  static boolean isAgentPart(String type) {
+    return type.startsWith("dev/langchain4j/") && AGENT_PARTS.matcher(type).matches();
+  }
+
   /** Returns the class of an injected object that a LangChain4j call would use as it is, or null. */
   private static @Nullable String sharedAgentPart(MethodCall call) {
     return !call.owner().startsWith("dev/langchain4j/")

@@ -83,7 +83,7 @@ final class Services {
 
   private boolean computeIsValue(String type) {
     if (calls.isPure(type, "", "()V")) {
-      return true;
+      return !CallRules.isAgentPart(type);
     }
     if (ClassIndex.isPlatform(type)) {
       return !type.matches("java/time/(Clock|InstantSource)")
