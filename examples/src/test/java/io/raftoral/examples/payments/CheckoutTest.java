@@ -126,7 +126,8 @@ class CheckoutTest {
   @Test
   void aProcessingPaymentIsPaidOnlyOnceItHasSucceeded() {
     var run = start("debit");
-    cluster.advance(Duration.ofDays(3));
+    // Four business days, around a weekend and two holidays.
+    cluster.advance(Duration.ofDays(8));
     assertThat(run.query(CardCheckout::status)).isEqualTo("UNPAID");
 
     ledger.settle(PAYMENT, "succeeded");
@@ -140,11 +141,12 @@ class CheckoutTest {
   void aCancellationWaitsForAProcessingPayment(String result) {
     var run = startAndCancel("debit", AFTER_CONFIRMATION);
     cluster.advance(Duration.ofDays(3));
-    assertThat(run.isDone()).isFalse();
+    assertThat(run.describe().activities().getLast().brief())
+        .isEqualTo("its cancellation waits for step confirm");
 
     ledger.settle(PAYMENT, result);
 
-    assertUnpaid(run, CANCELLED);
+    assertUnpaid(run, result.equals("succeeded") ? CANCELLED : FAILED);
   }
 
   @ParameterizedTest
@@ -155,20 +157,31 @@ class CheckoutTest {
   }
 
   @Test
-  void aConfirmationThatArrivesAfterItsCompensationIsRejected() {
+  void aCancellationWaitsForAConfirmationThatArrivesLate() {
     payments.confirmLatency = Duration.ofMinutes(1);
 
     assertUnpaid(startAndCancel("card", DURING_CONFIRMATION), CANCELLED);
-    assertThat(server.responses(CANCEL)).containsExactly(200);
-    assertThat(server.responses(CONFIRM)).containsExactly(400);
+
+    assertThat(server.responses(CANCEL)).isEmpty();
+    assertThat(server.responses(REFUND)).containsExactly(200);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LOST_REPLY", "UNAVAILABLE", "STORED_500_WITH_EFFECT"})
+  void aCancellationWaitsForTheAnswerToAConfirmation(Fault fault) {
+    server.inject(CONFIRM, fault);
+
+    assertUnpaid(startAndCancel("card", DURING_CONFIRMATION), CANCELLED);
+
+    assertThat(server.responses(REFUND)).containsExactly(200);
   }
 
   @Test
-  void aConfirmationBetweenTheReadAndTheCancelRequestIsRefunded() {
-    payments.confirmLatency = Duration.ofMinutes(1);
+  void aConfirmationByHandBetweenTheReadAndTheCancelRequestIsRefunded() {
     server.before(CANCEL, () -> ledger.confirm(PAYMENT));
 
-    assertUnpaid(startAndCancel("card", DURING_CONFIRMATION), CANCELLED);
+    assertUnpaid(startAndCancel("card", Duration.ofMillis(50)), CANCELLED);
+
     assertThat(server.responses(CANCEL)).containsExactly(400);
     assertThat(server.responses(REFUND)).containsExactly(200);
   }
@@ -310,7 +323,7 @@ class CheckoutTest {
   private void assertWaitsForOperator(String step) {
     cluster.advance(Duration.ofHours(5));
     assertThat(cluster.describe(ID).activities())
-        .singleElement()
+        .first()
         .satisfies(activity -> {
           assertThat(activity.kind() + " " + activity.name()).isEqualTo("retry " + step);
           assertThat(activity.until()).isNull();

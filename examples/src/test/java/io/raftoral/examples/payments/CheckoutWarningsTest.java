@@ -52,18 +52,18 @@ class CheckoutWarningsTest {
   }
 
   @Test
-  void aLateConfirmationNeedsNoAttentionBecauseTheProviderRejectsIt() {
+  void aLateConfirmationNeedsNoAttention() {
     payments.confirmLatency = Duration.ofMinutes(1);
 
     assertThat(warningsAfterCancelling("card", 1_000)).isEmpty();
   }
 
   @Test
-  void aCreationWithoutAReplyIsReported() {
+  void aCreationWithoutAReplyIsResolvedAndCancelled() {
     server.inject(CREATE, LOST_REPLY);
 
-    assertThat(warningsAfterCancelling("card", 500)).singleElement().asString().contains("create");
-    assertThat(server.ledger.statuses()).containsExactly("requires_confirmation");
+    assertThat(warningsAfterCancelling("card", 500)).isEmpty();
+    assertThat(server.ledger.statuses()).containsExactly("canceled");
   }
 
   private List<RunWarning> warningsAfterCancelling(String paymentMethod, int delayMs) {

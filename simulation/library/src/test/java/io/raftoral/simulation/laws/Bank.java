@@ -20,8 +20,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The remote service of payment programs. It stores the response to each key for a day, including a
- * decline, and repeats it even after a refund. It rejects a charge that its refund has overtaken
- * only if the call timed out or its process died, because no engine can order those.
+ * decline, and repeats it even after a refund. It accepts a charge that its refund has
+ * overtaken, unless the step declares that it does not.
  */
 public final class Bank {
   public static final TaskType<String, String> CHARGE =
@@ -93,6 +93,7 @@ public final class Bank {
     final Endpoint endpoint;
     final String item;
     final EffectContext effect;
+    final String key;
     final Fault fault;
     final long sentMs;
     Result result = Result.IN_FLIGHT;
@@ -104,6 +105,7 @@ public final class Bank {
       this.endpoint = endpoint;
       this.item = item;
       this.effect = effect;
+      key = effect.operationKey();
       this.fault = fault;
       this.sentMs = sentMs;
     }
@@ -120,7 +122,7 @@ public final class Bank {
               endpoint,
               item,
               effect.attempt(),
-              effect.operationKey(),
+              key,
               fault,
               result,
               overtaken ? " after its refund" : "");
@@ -153,7 +155,7 @@ public final class Bank {
   }
 
   public String charge(String item, EffectContext effect) {
-    return send(Endpoint.CHARGE, item, effect, call -> book(call, effect.operationKey()));
+    return send(Endpoint.CHARGE, item, effect, call -> book(call, call.key));
   }
 
   public String chargeWithoutKey(String item, EffectContext effect) {
@@ -188,7 +190,7 @@ public final class Bank {
             call.result = Result.FENCED;
             throw new Declined(call.item);
           }
-          book(call, effect.operationKey());
+          book(call, call.key);
         });
   }
 
@@ -221,9 +223,7 @@ public final class Bank {
   private void book(Call call, String key) {
     Call first = responses.get(key);
     call.keyExpired = first != null && call.sentMs - first.sentMs > KEY_RETENTION_MS;
-    if (call.overtaken && (call.fault == Fault.LATE || call.callerDied)) {
-      call.result = Result.FENCED;
-    } else if (first != null && !call.keyExpired) {
+    if (first != null && !call.keyExpired) {
       call.result = first.result == Result.DECLINED ? Result.DECLINED : Result.DEDUPLICATED;
     } else {
       responses.put(key, call);
@@ -233,7 +233,7 @@ public final class Bank {
         balances.merge(call.item, 1, Integer::sum);
       }
     }
-    if (call.result == Result.DECLINED || call.result == Result.FENCED) {
+    if (call.result == Result.DECLINED) {
       throw new Declined(call.item);
     }
   }

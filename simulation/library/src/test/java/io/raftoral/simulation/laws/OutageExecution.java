@@ -64,6 +64,9 @@ final class OutageExecution {
   /** The calls that were made before the operator failed a step of their name. */
   final Set<Bank.Call> givenUp = new HashSet<>();
 
+  /** The steps for which the operator has confirmed that they may take effect twice. */
+  final Set<String> confirmedSteps = new HashSet<>();
+
   private final VirtualCluster cluster;
   private final SimulatedCluster.Builder builder;
   private ClusterStepper stepper;

@@ -8,6 +8,7 @@ import io.raftoral.simulation.laws.PaymentProgram.Form;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import java.util.List;
+import java.util.Set;
 
 /** Compares the bank's ledger with what the finished runs of an execution claim and report. */
 final class OutageLaws {
@@ -67,7 +68,7 @@ final class OutageLaws {
         execution.recoveriesMs.stream().filter(ms -> ms <= call.sentMs).reduce(0L, Math::max);
     List<Call> sameKey =
         bank.calls.stream()
-            .filter(other -> other.effect.operationKey().equals(call.effect.operationKey()))
+            .filter(other -> other.key.equals(call.key))
             .toList();
     List<Call> attempts =
         sameKey.stream()
@@ -109,6 +110,7 @@ final class OutageLaws {
     String saga = sagaOf(item);
     if (!saga.isEmpty() && !noted("succeeded " + saga)) {
       checkUnknownOutcome(bank.calls(Endpoint.CHARGE, item).getLast());
+      checkNotAbandoned(bank.calls(Endpoint.CHARGE, item).getLast());
       if (balance > 0) {
         checkMissingRefund(item);
       }
@@ -116,7 +118,7 @@ final class OutageLaws {
       long expired =
           bank.calls(Endpoint.CHARGE, item).stream()
               .filter(call ->
-                  call.keyExpired && isReported(RunWarning.OPERATION_KEY, call.effect.effect()))
+                  call.keyExpired && execution.confirmedSteps.contains(call.effect.effect()))
               .count();
       require(balance <= price + expired, OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE, item);
       require(balance >= price || !noted("paid " + item), OutageRule.PAID_ITEM_IS_CHARGED, item);
@@ -135,6 +137,28 @@ final class OutageLaws {
           OutageRule.UNKNOWN_OUTCOME_IS_REPORTED,
           charge);
     }
+  }
+
+  private void checkNotAbandoned(Call last) {
+    boolean hasAnswer =
+        last.result == Bank.Result.DECLINED && last.fault != Bank.Fault.LOST_REPLY
+            || Set.of(Bank.Fault.NONE, Bank.Fault.SLOW).contains(last.fault);
+    require(hasAnswer || mayEndInDoubt(last), OutageRule.SAGA_DOES_NOT_ABANDON_A_STEP, last);
+  }
+
+  /** Whether a saga may go on without an answer to this last request of a step. */
+  private boolean mayEndInDoubt(Call last) {
+    if (form == Form.PLAIN || execution.givenUp.contains(last)) {
+      return true;
+    }
+    // A child's step has no undo of its own.
+    if (PaymentSource.hasUndo(form, last.item) && !last.item.endsWith("pay_in_child")) {
+      return false;
+    }
+    return last.item.endsWith("at_most_once")
+        || last.item.endsWith("total_timeout")
+        || last.item.indexOf("race/", last.item.lastIndexOf("saga/")) >= 0
+        || form != Form.WAITING && last.effect.attempt() >= PaymentSource.CHARGE_ATTEMPTS;
   }
 
   private void checkRun(Run run) {
@@ -169,13 +193,19 @@ final class OutageLaws {
     List<Call> refunds = bank.calls(Endpoint.REFUND, item);
     Call charge = bank.calls(Endpoint.CHARGE, item).getLast();
     if (refunds.isEmpty()) {
-      require(false, OutageRule.FAILED_SAGA_IS_REFUNDED, item);
+      // An undo runs only after a success.
+      require(
+          PaymentSource.hasUndo(form, item)
+              && mayEndInDoubt(charge)
+              && isReported(RunWarning.OUTCOME_UNKNOWN, charge.effect.effect()),
+          OutageRule.FAILED_SAGA_IS_REFUNDED,
+          item);
       return;
     }
     Call refund = refunds.getLast();
     if (refund.result == Bank.Result.PROCESSED) {
       require(
-          form == Form.PLAIN && isReported(RunWarning.OUTCOME_UNKNOWN, charge.effect.effect()),
+          mayEndInDoubt(charge) && isReported(RunWarning.OUTCOME_UNKNOWN, charge.effect.effect()),
           OutageRule.REFUND_FOLLOWS_ITS_CHARGE,
           item);
       return;

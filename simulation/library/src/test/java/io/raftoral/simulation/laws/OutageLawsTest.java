@@ -91,7 +91,7 @@ class OutageLawsTest {
     assertThat(
             execute(
                 form,
-                SAGA.of(PAY.of()),
+                SAGA.of(PAY.of(), PAY.of()),
                 Operator.RESTARTS,
                 new Incident(Endpoint.CHARGE, 0, Fault.SLOW, Duration.ofHours(3)),
                 new TimedEvent(Event.BLACKOUT, 700),

@@ -3,10 +3,12 @@ package io.raftoral.simulation.laws;
 /** What must hold although a dependency is slow or down. */
 enum OutageRule {
   RUN_ENDS_WITHOUT_DIVERGING,
-  /** If its key has expired, a run warning suffices. */
+  /** Unless an operator has confirmed a retry after its key expired. */
   ITEM_IS_CHARGED_AT_MOST_ONCE,
   PAID_ITEM_IS_CHARGED,
-  /** Without {@code finishOnCancel}, a run warning suffices. */
+  /** Unless the step declares so, loses a race, reaches its limit or is failed by an operator. */
+  SAGA_DOES_NOT_ABANDON_A_STEP,
+  /** In those cases, a run warning suffices. */
   REFUND_FOLLOWS_ITS_CHARGE,
   RETRYING_REFUND_IS_NOT_ABANDONED,
   /**

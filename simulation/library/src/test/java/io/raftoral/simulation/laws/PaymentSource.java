@@ -78,10 +78,19 @@ final class PaymentSource {
 
   private final StringBuilder children = new StringBuilder();
 
-  private PaymentSource() {}
+  private final Form form;
+
+  private PaymentSource(Form form) {
+    this.form = form;
+  }
+
+  /** Whether a saga pays for an item with {@code saga.step}, as half of the waiting ones do. */
+  static boolean hasUndo(Form form, String item) {
+    return form == Form.WAITING && item.hashCode() % 2 == 0 && !item.endsWith("twice");
+  }
 
   static String render(PaymentProgram program) {
-    PaymentSource renderer = new PaymentSource();
+    PaymentSource renderer = new PaymentSource(program.form());
     String main = renderer.block(program.main(), "main", "");
     StringBuilder source = new StringBuilder(CLASS.replace("$BODY", renderer.children + main));
     for (String method : METHODS) {
@@ -121,14 +130,14 @@ final class PaymentSource {
   private String statement(Step step, String tag, String saga) {
     List<Step> body = step.blocks().isEmpty() ? List.of() : step.blocks().getFirst();
     return switch (step.kind()) {
-      case PAY -> pay(saga, "charge(@);", "refund(@);");
-      case PAY_TWICE -> pay(saga, "for (int i = 0; i < 2; i++) charge(@);", "refund(@);");
-      case PAY_ON_WORKER -> pay(saga, "chargeOnWorker(@);", "refundOnWorker(@);");
-      case PAY_AT_MOST_ONCE -> pay(saga, "chargeOnce(@);", "refund(@);");
-      case PAY_WITH_TOTAL_TIMEOUT -> pay(saga, "chargeInTime(@);", "refund(@);");
-      case PAY_IN_CHILD -> pay(saga, child(tag, SLEEP + "charge(root);\n"), "refund(@);");
-      case PAY_WITH_REFUND_IN_CHILD -> pay(saga, "charge(@);", child(tag, "refund(root);\n"));
-      case PAY_WITH_QUEUED_REFUND -> pay(saga, "charge(@);", "refundInQueue(@);");
+      case PAY -> pay(tag, saga, "charge(@);", "refund(@);");
+      case PAY_TWICE -> pay(tag, saga, "for (int i = 0; i < 2; i++) charge(@);", "refund(@);");
+      case PAY_ON_WORKER -> pay(tag, saga, "chargeOnWorker(@);", "refundOnWorker(@);");
+      case PAY_AT_MOST_ONCE -> pay(tag, saga, "chargeOnce(@);", "refund(@);");
+      case PAY_WITH_TOTAL_TIMEOUT -> pay(tag, saga, "chargeInTime(@);", "refund(@);");
+      case PAY_IN_CHILD -> pay(tag, saga, child(tag, SLEEP + "charge(root);\n"), "refund(@);");
+      case PAY_WITH_REFUND_IN_CHILD -> pay(tag, saga, "charge(@);", child(tag, "refund(root);\n"));
+      case PAY_WITH_QUEUED_REFUND -> pay(tag, saga, "charge(@);", "refundInQueue(@);");
       case SLEEP -> SLEEP;
       case THROW -> "if (!root.isEmpty()) throw new Declined(@);";
       case SAGA ->
@@ -145,7 +154,11 @@ final class PaymentSource {
     };
   }
 
-  private static String pay(String saga, String charge, String refund) {
+  private String pay(String tag, String saga, String charge, String refund) {
+    if (!saga.isEmpty() && hasUndo(form, tag)) {
+      return "%s.step(() -> { %s }, () -> { %s });\nnote = \"paid \" + @;"
+          .formatted(variable(saga), charge, refund);
+    }
     String registration = "%s.compensateWith(() -> { %s });\n".formatted(variable(saga), refund);
     return (saga.isEmpty() ? "" : registration) + charge + "\nnote = \"paid \" + @;";
   }

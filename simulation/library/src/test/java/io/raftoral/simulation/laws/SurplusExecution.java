@@ -123,7 +123,13 @@ final class SurplusExecution {
     for (RunActivity wait : client.describe(run.workflowId()).activities()) {
       if (wait.kind().equals("retry") && wait.until() == null) {
         String requestId = run.workflowId() + nowMs();
-        if (scenario.givesUp()) {
+        // An at-most-once step that waits is in doubt, so a retry could repeat it.
+        boolean isAtMostOnce =
+            program
+                .statements()
+                .anyMatch(each ->
+                    each.name().equals(wait.name()) && each.has(Option.AT_MOST_ONCE));
+        if (scenario.givesUp() || isAtMostOnce) {
           client.failStep(run.workflowId(), wait.name(), requestId);
         } else {
           client.retryStep(run.workflowId(), wait.name(), requestId);

@@ -11,11 +11,13 @@ import io.raftoral.simulation.laws.SurplusScenario.Event;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunWarning;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -44,6 +46,7 @@ final class SurplusLaws {
 
   private static final Pattern STEP = Pattern.compile("step (charge|read|refund)(\\d+)");
   private static final Pattern CHILD = Pattern.compile("child \"child(\\d+)\"");
+  private static final Set<Kind> ACTIONS = Set.of(Kind.PAY, Kind.READ, Kind.CHILD);
   private static final Set<Event> CRASHES =
       Set.of(Event.FAILOVER, Event.WORKER_CRASH, Event.RESTORE, Event.BLACKOUT);
 
@@ -131,7 +134,7 @@ final class SurplusLaws {
       return true;
     }
     if (!has("returned", pay)) {
-      return !isExemptDoubt(pay);
+      return !isExemptDoubt(pay) && !isHandledFailure(pay);
     }
     return !isCompensated(pay)
         && !hasUnclearCover(pay)
@@ -171,6 +174,22 @@ final class SurplusLaws {
         && (pay.has(Option.INTERRUPTIBLE) || isSibling(pay));
   }
 
+  /** Whether a step outside sagas has failed at its own limit, and that has failed no run. */
+  private boolean isHandledFailure(Statement pay) {
+    if (has("cancelled", pay) || pay.has(Option.AT_MOST_ONCE) || pay.has(Option.DEFAULT_RETRIES)) {
+      return false;
+    }
+    for (Statement outer : ancestors(pay).toList()) {
+      if (outer.kind() == Kind.SAGA) {
+        return false;
+      }
+      if (outer.kind() == Kind.CATCH || outer.kind().forks()) {
+        return ancestors(outer).noneMatch(each -> each.kind() == Kind.SAGA);
+      }
+    }
+    return false;
+  }
+
   private boolean isSurelyStranded(Statement pay) {
     boolean isInCommittedSaga = sagaOf(pay).kind() == Kind.SAGA && hasKeptSteps(sagaOf(pay));
     if (isSibling(pay) && !isInCommittedSaga) {
@@ -197,6 +216,9 @@ final class SurplusLaws {
 
   /** The exemptions of steps outside sagas that have succeeded while they were being stopped. */
   private boolean isExempt(Stop stop, Statement pay) {
+    if (isTooLate(stop, pay)) {
+      return true;
+    }
     if (isInSaga(pay)) {
       return stop.cause == Cause.CANCELLATION && isCleanedUpByItsChild(pay);
     }
@@ -219,6 +241,14 @@ final class SurplusLaws {
         || stop.cause == Cause.CANCELLATION && (hasEndedLikeTermination || hasCleanup);
   }
 
+  /** Whether a saga has succeeded although the stop came first, and none around it has failed. */
+  private boolean isTooLate(Stop stop, Statement pay) {
+    List<Statement> sagas = ancestors(pay).filter(each -> each.kind() == Kind.SAGA).toList();
+    return (stop.cause == Cause.CANCELLATION || stop.cause == Cause.FAILED_ALL)
+        && !sagas.isEmpty()
+        && sagas.stream().allMatch(this::hasKeptSteps);
+  }
+
   /** A child without a saga may undo its own step, whatever its parent's saga covers. */
   private boolean isCleanedUpByItsChild(Statement pay) {
     Statement child = sagaOf(pay);
@@ -231,25 +261,27 @@ final class SurplusLaws {
                 cleanup.tree().anyMatch(each -> precedes("cancelled", each, "cleaning", cleanup)));
   }
 
-  /** Whether a compensation that may have no step of its own could be meant for a payment. */
+  /** Whether a completed {@code compensateWith} may be next to a payment that has none. */
   private boolean hasUnclearCover(Statement pay) {
     return withAncestors(pay)
-        .filter(unit -> !has("registered", unit))
+        .filter(unit -> unit.cover() != Cover.PAIRED && !has("registered", unit))
         .anyMatch(unit ->
             neighbours(unit)
-                .filter(other -> has("compensated", other))
-                .anyMatch(other ->
-                    other.kind() == Kind.SAGA
-                        || isHarmlessChildBefore(other, unit)
-                        || !has("returned", other) && !precedes("ended", other, "began", unit)));
+                .filter(other -> other.cover() != Cover.PAIRED && has("compensated", other))
+                .anyMatch(other -> !isSeparated(other, unit)));
   }
 
-  /** The code looks like that of a child that only reads, followed by a compensated unit. */
-  private boolean isHarmlessChildBefore(Statement child, Statement unit) {
-    return child.kind() == Kind.CHILD
-        && child.cover() == Cover.AFTER
-        && precedes("ended", child, "began", unit)
-        && child.payments().allMatch(pay -> calls(pay).allMatch(call -> isDefinite(call, pay)));
+  /** Whether a successful payment lies between a unit and another one's registration. */
+  private boolean isSeparated(Statement other, Statement unit) {
+    return neighbours(unit)
+        .filter(each -> each.kind() == Kind.PAY && each.cover() != Cover.PAIRED)
+        .filter(each -> blocks(each).getFirst().equals(blocks(unit).getFirst()))
+        .anyMatch(between ->
+            precedes("ended", unit, "began", between)
+                    && precedes("returned", between, "registered", other)
+                || between.equals(other)
+                    && precedes("registered", other, "returned", other)
+                    && precedes("returned", other, "began", unit));
   }
 
   private boolean isReported(Statement pay) {
@@ -295,7 +327,12 @@ final class SurplusLaws {
     }
     // Its parent cannot know what a child does, so any child may be a payment.
     Statement named = statement(child.group(1));
-    return named.payments().anyMatch(this::mayBeSurplus)
+    boolean hasFailedAfterWork =
+        named.cover() == Cover.PAIRED
+            && !has("returned", named)
+            && named.tree().anyMatch(each -> ACTIONS.contains(each.kind()) && has("returned", each) && each.kind() != Kind.READ);
+    return hasFailedAfterWork
+        || named.payments().anyMatch(this::mayBeSurplus)
         || named.tree().anyMatch(each -> each.kind() == Kind.CHILD && mayBeLeftBehind(each))
         || named.tree().anyMatch(each -> has("cleaning", each) && isRefundUnfinished(each));
   }
@@ -310,9 +347,7 @@ final class SurplusLaws {
     }
     // A child that is still open can charge after its parent's refund.
     boolean isSettled =
-        isCompensated(pay)
-            && !hasUncoveredNeighbour(pay)
-            && ancestors(pay).noneMatch(this::hasOutlivedItsWait);
+        isCompensated(pay) && ancestors(pay).noneMatch(this::hasOutlivedItsWait);
     if (!has("returned", pay)) {
       return mayLackAnswer(pay) && !(isSettled && pay.has(Option.REJECTS_LATE_REQUESTS));
     }
@@ -325,7 +360,7 @@ final class SurplusLaws {
   private boolean mayBeLeftBehind(Statement child) {
     return hasOutlivedItsWait(child)
         || notes.containsKey("returned " + child.id() + ".0")
-            && !(isCompensated(child) && !hasUncoveredNeighbour(child))
+            && !isCompensated(child)
             && (!has("returned", child) || mayBeStranded(child) || isInDiscardedSaga(child, false));
   }
 
@@ -374,27 +409,15 @@ final class SurplusLaws {
         || calls(pay).anyMatch(call -> !isDefinite(call, pay));
   }
 
-  private static boolean isDefinite(Call call, Statement pay) {
+  private boolean isDefinite(Call call, Statement pay) {
     return switch (call.fault) {
       case LATE, LOST_REPLY -> false;
       case DOWN -> pay.has(Option.NOT_EXECUTED_ON_DOWN);
-      case UNREACHABLE -> true;
+      case UNREACHABLE -> ancestors(pay).noneMatch(each -> each.kind() == Kind.SAGA);
       // The code has not received this success.
       case NONE, SLOW, DECLINE ->
           call.result == Bank.Result.DECLINED || call.result == Bank.Result.FENCED;
     };
-  }
-
-  /** Whether a unit's compensation could be meant for adjacent work that has none. */
-  private boolean hasUncoveredNeighbour(Statement covered) {
-    return withAncestors(covered)
-        .filter(unit -> has("registered", unit))
-        .anyMatch(unit ->
-            neighbours(unit)
-                .filter(other -> other.kind() != Kind.SAGA)
-                .filter(other -> has("began", other) && !has("registered", other))
-                .anyMatch(other ->
-                    unit.cover() == Cover.AFTER || !precedes("ended", unit, "began", other)));
   }
 
   // What both laws need.
@@ -487,7 +510,7 @@ final class SurplusLaws {
   private @Nullable Moment decisionAgainst(Block branch) {
     String other = new Block(branch.owner, 1 - branch.index).tag();
     Moment end = notes.get("ended " + other);
-    if (end == null || notes.containsKey("cancelled " + other)) {
+    if (end == null || notes.containsKey("cancelled " + other) || beatsTimer(branch)) {
       return null;
     }
     boolean hasReturned = notes.containsKey("returned " + other);
@@ -500,6 +523,28 @@ final class SurplusLaws {
           default -> isFirst;
         };
     return decides ? end : null;
+  }
+
+  /** Whether a branch of a race has returned, and the other one has only slept. */
+  private boolean beatsTimer(Block branch) {
+    List<Statement> other =
+        branch.owner.blocks().get(1 - branch.index).stream()
+            .flatMap(Statement::tree)
+            .filter(each -> has("began", each))
+            .toList();
+    return branch.owner.kind() != Kind.ALL
+        && notes.containsKey("returned " + branch.tag())
+        && other.stream().anyMatch(each -> each.kind() == Kind.NAP || each.kind() == Kind.SLEEP)
+        && other.stream().noneMatch(each -> ACTIONS.contains(each.kind()) || each.kind().forks())
+        && lastAction(branch).filter(each -> has("returned", each)).isPresent();
+  }
+
+  private Optional<Statement> lastAction(Block branch) {
+    return branch.owner.blocks().get(branch.index).stream()
+        .flatMap(Statement::tree)
+        .filter(each -> ACTIONS.contains(each.kind()) && has("ended", each))
+        .filter(each -> ancestors(each).takeWhile(outer -> !outer.equals(branch.owner)).noneMatch(outer -> outer.kind() == Kind.CHILD))
+        .max(Comparator.comparingLong(each -> note("ended", each).position));
   }
 
   /**

@@ -33,7 +33,8 @@ class SurplusLawsTest {
 
   @Test
   void sampledWarningsAreCompleteAndJustified() {
-    assertThat(new SurplusSearch(directory).violations(LongStream.rangeClosed(1, 10).boxed()))
+    long first = SurplusProgram.FIRST_PAIRING_SEED;
+    assertThat(new SurplusSearch(directory).violations(LongStream.range(first, first + 10).boxed()))
         .isEmpty();
   }
 

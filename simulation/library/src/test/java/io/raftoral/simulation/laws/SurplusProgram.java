@@ -16,6 +16,9 @@ import java.util.stream.Stream;
  * @param roots the entry method, the update handler and the signal handler
  */
 record SurplusProgram(List<Statement> roots) {
+  /** Lower seeds reproduce saved counterexamples. */
+  static final long FIRST_PAIRING_SEED = 100_000;
+
   /** The statements, each with its weight and its number of blocks. */
   enum Kind {
     MAIN(0, 1),
@@ -56,6 +59,8 @@ record SurplusProgram(List<Statement> roots) {
     NONE,
     BEFORE,
     AFTER,
+    /** With {@code saga.step}. */
+    PAIRED,
     /** An empty compensation, registered before: the work needs no undoing. */
     EMPTY
   }
@@ -118,9 +123,11 @@ record SurplusProgram(List<Statement> roots) {
 
   private static final class Generator {
     private final SplittableRandom random;
+    private final boolean pairs;
     private int lastId;
 
     Generator(long seed) {
+      pairs = seed >= FIRST_PAIRING_SEED;
       random = new SplittableRandom(seed);
     }
 
@@ -180,6 +187,9 @@ record SurplusProgram(List<Statement> roots) {
 
     private Cover cover(Kind kind) {
       int draw = random.nextInt(10);
+      if (pairs && draw < 4 && (kind == Kind.PAY || kind == Kind.CHILD)) {
+        return Cover.PAIRED;
+      }
       return switch (kind) {
         case PAY, CHILD ->
             draw < 7 ? Cover.BEFORE : draw < 8 ? Cover.AFTER : draw < 9 ? Cover.EMPTY : Cover.NONE;

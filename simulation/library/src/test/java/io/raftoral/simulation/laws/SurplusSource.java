@@ -81,6 +81,9 @@ final class SurplusSource {
       case NONE -> code;
       case BEFORE, EMPTY -> registration(statement, saga) + code;
       case AFTER -> code + registration(statement, saga);
+      case PAIRED ->
+          "saga%d.step(() -> {\n%s}, %s);\nnote = \"registered %d\";\n"
+              .formatted(saga, code, compensation(statement), statement.id());
     };
   }
 
@@ -174,6 +177,11 @@ final class SurplusSource {
   }
 
   private String registration(Statement covered, int saga) {
+    return "note = \"registered %d\";\nsaga%d.compensateWith(%s);\n"
+        .formatted(covered.id(), saga, compensation(covered));
+  }
+
+  private String compensation(Statement covered) {
     String refund = "";
     if (covered.cover() != Cover.EMPTY) {
       refund = "refund" + covered.id() + "(); ";
@@ -183,7 +191,7 @@ final class SurplusSource {
                   covered.id(),
                   covered.payments().map(pay -> '"' + pay.name() + '"').collect(joining(", "))));
     }
-    return "note = \"registered %d\";\nsaga%d.compensateWith(() -> { note = \"cleaning %1$d\"; %snote = \"compensated %1$d\"; });\n"
-        .formatted(covered.id(), saga, refund);
+    return "() -> { note = \"cleaning %d\"; %snote = \"compensated %1$d\"; }"
+        .formatted(covered.id(), refund);
   }
 }
