@@ -128,6 +128,10 @@ abstract sealed class AttemptExecution<R extends @Nullable Object>
     return progress.hasReadKey;
   }
 
+  boolean hasSentKey() {
+    return progress.hasReadKey && !progress.hasStoredKey;
+  }
+
   /** Makes the code fail if it reads its key. */
   void expireKey() {
     progress.isKeyExpired = true;

@@ -386,7 +386,24 @@ final class AttemptOutcomes<T extends @Nullable Object> {
         Math.min(attempt.unansweredSinceMs(), facts.isUnanswered() ? sentMs : RunHead.NEVER);
     // A step that polls may ask for retries for days.
     boolean mayExpire = sinceMs != RunHead.NEVER && (failure == null || !failure.isPoll());
-    return Doubt.newBuilder().setSinceMs(mayExpire ? sinceMs : 0).setPursuit(attempt.pursuit());
+    Doubt.Builder doubt =
+        Doubt.newBuilder().setSinceMs(mayExpire ? sinceMs : 0).setPursuit(attempt.pursuit());
+    if (options.delivery() == Delivery.AT_MOST_ONCE) {
+      doubt.setUnsafeFromMs(attempt.sinceMs);
+    } else if (mayExpire && needsRememberedKey(failure) && !DoubtFacts.outlastsKeys(options)) {
+      doubt.setUnsafeFromMs(sinceMs + DoubtFacts.KEY_LIFETIME_MS);
+    }
+    return doubt;
+  }
+
+  /** Whether any attempt has shown that the step sends its key to a service that may forget it. */
+  private boolean needsRememberedKey(@Nullable FailureFacts failure) {
+    BodyExecution<T> execution = body;
+    Doubt earlier = attempt.earlierDoubt;
+    return options.task() != null
+        || execution != null && execution.hasSentKey()
+        || earlier != null && earlier.getUnsafeFromMs() != 0
+        || failure != null && failure.failure().type().equals(RetryRules.KEY_EXPIRED);
   }
 
   /** Applies the retry policy, unless that would end a step which needs an operator. */

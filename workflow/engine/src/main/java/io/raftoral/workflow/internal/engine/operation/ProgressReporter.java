@@ -70,6 +70,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private volatile boolean isPeeking;
   volatile boolean hasReadIdempotencyKey;
   volatile boolean hasReadKey;
+  volatile boolean hasStoredKey;
 
   /** Whether reading a key ends the attempt before it can send a request with that key. */
   volatile boolean isKeyExpired;
@@ -113,7 +114,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     if (isPeeking) {
       return;
     }
-    if (isKeyExpired) {
+    if (isKeyExpired && !hasStoredKey) {
       hasRefusedKey = true;
       throw new IllegalStateException("the called service may have forgotten this step's key");
     }
@@ -125,7 +126,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
 
   @Override
   public void onKeyStored() {
-    isKeyExpired = false;
+    hasStoredKey = true;
   }
 
   @Override
