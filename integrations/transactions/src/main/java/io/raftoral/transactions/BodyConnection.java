@@ -71,7 +71,7 @@ final class BodyConnection implements InvocationHandler {
       CHECKED.remove(connection);
     }
     Dialects.checkNotAborted(connection);
-    detector.checkBeforeCommit(body.getClass());
+    detector.checkBeforeCommit();
     return result;
   }
 

@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.RaftoralClient;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -33,13 +34,23 @@ final class ClusterLookup implements Runnable {
   String lookUpId() {
     if (cluster.id().isEmpty()) {
       try {
-        cluster = outbox.bind(client.clusterStatus(false));
+        ClusterStatus status = client.clusterStatus(false);
+        // A closed dispatcher must not take the outbox from its successor.
+        if (!Thread.currentThread().isInterrupted()) {
+          cluster = outbox.bind(status.cluster(), status.clusterId());
+        }
         outbox.dispatchSignal().signal();
       } catch (RuntimeException failed) {
         Transactions.LOG.debug("the cluster did not report its name and ID; retrying", failed);
       }
     }
     return cluster.id();
+  }
+
+  /** Uses a simulated cluster, whose ID keeps its rows apart from those of other tests. */
+  void simulate(String id) {
+    outbox.unbind();
+    cluster = outbox.bind("simulated", id);
   }
 
   /** Runs until the ID is known or the thread is interrupted. */

@@ -416,10 +416,12 @@ public final class RestoreReconciler {
 
   private Map<String, Waiting> waitingStarts(Connection connection) throws SQLException {
     Map<String, Waiting> waiting = new LinkedHashMap<>();
-    for (String id : StartTable.waitingWithOptions(connection, StartOutbox.dispatchable(cluster))) {
-      StartTable.Row row = StartTable.find(connection, id);
+    StartOutbox.Filter rows =
+        StartOutbox.dispatchable(cluster).and("options IS NOT NULL", List.of());
+    for (StartTable.Pending each : StartTable.pending(connection, rows, Integer.MAX_VALUE)) {
+      StartTable.Row row = StartTable.find(connection, each);
       if (row != null) {
-        waiting.put(id, new Waiting(row.workflowId(), row.requestIds(), row.needsNewRun()));
+        waiting.put(row.id(), new Waiting(row.workflowId(), row.requestIds(), row.needsNewRun()));
       }
     }
     return waiting;
@@ -461,6 +463,9 @@ public final class RestoreReconciler {
   /** Returns whether the start was sent again. */
   private boolean resendIfLost(Sent sent) {
     StartTable.Row start = sent.start();
+    if (start.isSignal()) {
+      return resendSignal(sent);
+    }
     StartOptions options = start.options();
     boolean mayLackSignal = options.signal() != null && runsOpenInBackup.contains(sent.run());
     if (!isLost(sent.run()) && !mayLackSignal && sent.run() != 0) {
@@ -475,8 +480,7 @@ public final class RestoreReconciler {
       return false;
     }
     try {
-      long run =
-          client.start(start.type(), start.workflowId(), start.input(), options).startedRun();
+      long run = start.send(client);
       resentStarts++;
       if (isLost(run)) {
         openRuns.put(start.workflowId(), run);
@@ -499,6 +503,34 @@ public final class RestoreReconciler {
       add(lostStarts, start.workflowId(), failure + refused.getMessage());
       return false;
     }
+  }
+
+  /** A signal's run is unknown. Its request ID deduplicates it if the backup has it. */
+  private boolean resendSignal(Sent sent) {
+    StartTable.Row signal = sent.start();
+    if (sent.sentMs() < stateTime.minus(StepPurge.MAX_CLOCK_SKEW).toEpochMilli()) {
+      return false;
+    }
+    String problem = "its dispatcher did not know its cluster";
+    try {
+      if (!sent.clusterId().isEmpty()) {
+        signal.send(client);
+        return true;
+      }
+    } catch (RefusedException refused) {
+      if (refused.retryable()) {
+        throw refused;
+      }
+      problem = refused.getMessage();
+    }
+    // An earlier signal may be in the backup, with a run that has ended or expired since.
+    if (sent.sentMs() > stateTime.toEpochMilli()) {
+      add(
+          lostStarts,
+          signal.workflowId(),
+          "signal " + signal.id() + " in raftoral_sent_starts had no effect: " + problem);
+    }
+    return false;
   }
 
   private static <K> void add(Map<K, List<String>> lists, K key, String item) {

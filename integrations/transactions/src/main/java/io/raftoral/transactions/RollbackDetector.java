@@ -1,13 +1,12 @@
 package io.raftoral.transactions;
 
 import io.raftoral.transactions.jdbc.Dialects;
+import io.raftoral.workflow.OutcomeUnknownException;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * marks the transaction's start, and must still exist at the commit. It cannot be tested earlier,
  * because releasing it also releases the body's savepoints.
  *
- * <p>A missing savepoint alone is only logged. It may be due to an implicit commit, or to an error
- * from a framework, after which a correct body has repeated its statements.
+ * <p>If the savepoint is missing although no call of the body has failed, the outcome is unknown: a
+ * framework's statement may have been rolled back, or may have committed implicitly.
  */
 final class RollbackDetector {
   /** Statements that commit implicitly, which removes the savepoint too. */
@@ -39,9 +38,6 @@ final class RollbackDetector {
 
   /** Precedes a batch, and can be tested directly after it. */
   private static final String BATCH = "raftoral_batch";
-
-  /** The names of the classes of the bodies that a warning has been logged for. */
-  private static final Set<String> WARNED_BODIES = ConcurrentHashMap.newKeySet();
 
   private final Connection connection;
 
@@ -126,15 +122,15 @@ final class RollbackDetector {
   }
 
   /** Throws if the body's transaction was rolled back. */
-  void checkBeforeCommit(Class<?> body) throws SQLException {
+  void checkBeforeCommit() throws SQLException {
     if (rollbackCause == null && isInnoDb && !releaseSavepoint()) {
       rollbackCause = possibleCause;
-      if (possibleCause == null && hasSavepoint && WARNED_BODIES.add(body.getName())) {
-        Transactions.LOG.warn(
-            "A transaction ended before its body returned, and the rest of the body commits separately. Either a"
-                + " statement committed implicitly, or the database rolled back after an error that was caught around"
-                + " JdbcClient or JPA, or in a stored procedure; rethrow such errors. This is logged once per body",
-            new Exception("the caller"));
+      if (possibleCause == null && hasSavepoint) {
+        throw new OutcomeUnknownException(
+            "a transaction ended before its body returned, so the body's later changes were rolled back. Its earlier"
+                + " changes were rolled back too if it caught a deadlock or lock timeout, around JdbcClient or JPA or in a"
+                + " stored procedure: rethrow such errors. They were committed if a statement commits implicitly, as DDL"
+                + " does: run it outside the transaction");
       }
     }
     // PostgreSQL can recover at a savepoint.

@@ -1,23 +1,17 @@
 package io.raftoral.transactions;
 
-import io.raftoral.transactions.jdbc.Dialects;
 import java.sql.Connection;
-import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Accesses the optional table of the outbox's sent starts, which {@link RestoreReconciler} reads.
  */
 final class SentStartTable {
-  private static final String NAME = "raftoral_sent_starts";
-
   /** A row may have an input and a signal of 1 MiB each. */
   private static final int PAGE_SIZE = 64;
 
@@ -25,24 +19,16 @@ final class SentStartTable {
    * A start that a cluster has accepted.
    *
    * @param clusterId empty if unknown
-   * @param run the run that the start created or found; 0 if unknown. During a hold, at least the
+   * @param run the run that the start created or found; 0 if unknown, or for a signal. During a hold, at least the
    *     first lost run if the start {@linkplain StartTable.Row#needsNewRun needs a new one}
    */
   record Sent(long sentMs, String clusterId, long run, StartTable.Row start) {}
 
   private SentStartTable() {}
 
-  /** Whether migration 3 was applied. A failing query would abort a PostgreSQL transaction. */
+  /** Whether migration 3 was applied. */
   static boolean exists(Connection connection) throws SQLException {
-    DatabaseMetaData catalog = connection.getMetaData();
-    String name = catalog.storesUpperCaseIdentifiers() ? NAME.toUpperCase(Locale.ROOT) : NAME;
-    try (Statement query = connection.createStatement();
-        ResultSet found =
-            Dialects.isPostgres(connection) // The table may be in any schema of the search path.
-                ? query.executeQuery("SELECT 1 WHERE to_regclass('" + NAME + "') IS NOT NULL")
-                : catalog.getTables(connection.getCatalog(), connection.getSchema(), name, null)) {
-      return found.next();
-    }
+    return Tables.hasTable(connection, "raftoral_sent_starts");
   }
 
   /** Copies starts from the outbox, in the transaction that deletes them there. */

@@ -3,7 +3,7 @@ package io.raftoral.transactions;
 import java.time.Duration;
 
 /**
- * Counts of the workflow starts in the outbox that the cluster has not accepted.
+ * Counts of the workflow starts and signals in the outbox that the cluster has not accepted.
  *
  * @param waiting the number of starts that are waiting to be sent or are in flight
  * @param failed the number of starts that the cluster rejected permanently; see {@link

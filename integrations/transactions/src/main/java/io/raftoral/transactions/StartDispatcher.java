@@ -1,18 +1,21 @@
 package io.raftoral.transactions;
 
 import io.raftoral.workflow.ClusterRecovery;
+import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RefusedException.RefusalDetail;
 import io.raftoral.workflow.internal.base.Texts;
+import io.raftoral.workflow.internal.client.RequestRouter;
+import io.raftoral.workflow.internal.client.SimulationHost;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -23,7 +26,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends committed workflow starts from the outbox table to a cluster. Create one with {@link
+ * Sends committed workflow starts and signals from the outbox to a cluster. Create one with {@link
  * Transactions#dispatch}.
  *
  * <p>The dispatcher locks a batch of rows, starts their workflows and deletes the rows. If it
@@ -40,8 +43,8 @@ public final class StartDispatcher implements AutoCloseable {
   private static final long LONGEST_PAUSE_MS = 1_000;
 
   /**
-   * How long a start with an unknown workflow type or queue is retried, because a rolling upgrade
-   * may still add them.
+   * How long a row is retried if its workflow type, queue or workflow is unknown, or if it exceeds
+   * a limit. A rolling upgrade or a start may still change that.
    */
   private static final Duration UPGRADE_GRACE_PERIOD = Duration.ofMinutes(10);
 
@@ -65,7 +68,10 @@ public final class StartDispatcher implements AutoCloseable {
   private final RaftoralClient client;
 
   private final ClusterLookup lookup;
+  private final StartOutbox outbox;
   private final DispatchSignal dispatchSignal;
+  private final @Nullable SimulationHost simulation;
+  private final List<Runnable> closeActions = new CopyOnWriteArrayList<>();
   private final Thread thread = new Thread(this::run, "raftoral-starts");
   private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
 
@@ -94,7 +100,11 @@ public final class StartDispatcher implements AutoCloseable {
 
   /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
   private record SendResult(
-      StartTable.Row row, long run, @Nullable String problem, boolean permanent) {}
+      StartTable.Row row, long run, @Nullable String problem, boolean permanent, boolean isUnknown) {
+    SendResult(StartTable.Row row, long run, @Nullable String problem) {
+      this(row, run, problem, false, false);
+    }
+  }
 
   StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
     // At a higher isolation level, the gap locks of MySQL and MariaDB would block inserts.
@@ -103,6 +113,20 @@ public final class StartDispatcher implements AutoCloseable {
 
     dispatchSignal = outbox.dispatchSignal();
     lookup = new ClusterLookup(client, outbox);
+    this.outbox = outbox;
+    RequestRouter router = RequestRouter.of(client);
+    simulation = router == null ? null : router.simulation();
+    if (router != null) {
+      closeActions.add(outbox.connect(router));
+    }
+    if (simulation != null) {
+      lookup.simulate(simulation.id());
+      closeActions.add(simulation.schedule(new SimulatedPolls()));
+      return;
+    }
+    if (router != null) {
+      closeActions.add(router.add(new OutboxGate(scope, outbox, senders)));
+    }
     senders.execute(lookup);
     lookup.awaitName(NAME_TIMEOUT);
     thread.setDaemon(true);
@@ -120,6 +144,48 @@ public final class StartDispatcher implements AutoCloseable {
 
   boolean hasCurrentCounts() {
     return sample.isCurrent(System.nanoTime());
+  }
+
+  /** Takes the place of the thread in a simulated cluster, where idle polls would prevent skips. */
+  private final class SimulatedPolls implements SimulationHost.Job {
+    private static final long MAX_PAUSE_MS = 3_600_000;
+
+    private long signalCount = -1;
+    private long nextPollMs;
+
+    @Override
+    public long dueMs() {
+      return signalCount == dispatchSignal.signalCount() ? nextPollMs : 0;
+    }
+
+    @Override
+    public void run() {
+      boolean isFirst = signalCount < 0;
+      boolean wasSignalled = signalCount != dispatchSignal.signalCount();
+      signalCount = dispatchSignal.signalCount();
+      StartOutbox.Filter ownRows = StartOutbox.dispatchable(lookup.cluster());
+      try {
+        if (isFirst) {
+          // Earlier rows are due by the real clock.
+          StartOutbox.Filter earlier = ownRows.and("failed_ms IS NULL", List.of());
+          scope.inTransaction(connection -> StartTable.retry(connection, earlier, outbox.nowMs()));
+        }
+        while (scope.inTransaction(StartDispatcher.this::dispatch)) {}
+        StartCounts counts =
+            scope.inTransaction(
+                connection -> StartTable.count(connection, ownRows, outbox.nowMs()));
+        sample = new Sample(counts, System.nanoTime(), false);
+        // With joining(…), the commit follows the signal.
+        nextPollMs =
+            counts.waiting() == 0 && !wasSignalled
+                ? Long.MAX_VALUE
+                : outbox.nowMs()
+                    + Math.clamp(counts.oldest().toMillis() / 2, LONGEST_PAUSE_MS, MAX_PAUSE_MS);
+      } catch (SQLException failed) {
+        throw new TransactionFailedException(
+            "the outbox cannot be read: " + failed.getMessage(), failed);
+      }
+    }
   }
 
   private void run() {
@@ -181,7 +247,7 @@ public final class StartDispatcher implements AutoCloseable {
     StartOutbox.Filter ownRows = StartOutbox.visible(cluster);
 
     List<ClusterIdentity> overdueClusters =
-        StartTable.neglectedClusters(connection, ownRows, OVERDUE_WARNING_AGE);
+        StartTable.neglectedClusters(connection, ownRows, outbox.nowMs() - OVERDUE_WARNING_AGE.toMillis());
     if (!overdueClusters.isEmpty() && !overdueClusters.equals(reportedOverdueClusters)) {
       Transactions.LOG.warn(
           "raftoral_starts has overdue workflow starts for {}, which this dispatcher for {} does not take. If that cluster was renamed"
@@ -190,63 +256,76 @@ public final class StartDispatcher implements AutoCloseable {
           cluster);
     }
     reportedOverdueClusters = overdueClusters;
-    return StartTable.count(connection, ownRows);
+    return StartTable.count(connection, ownRows, outbox.nowMs());
   }
 
-  /** Sends starts that are due; returns whether there may be more. */
+  /** Sends rows that are due; returns whether there may be more. */
   private boolean dispatch(Connection connection) throws SQLException {
-    List<StartTable.Row> rows =
-        StartTable.due(connection, StartOutbox.dispatchable(lookup.cluster()), BATCH_SIZE);
+    StartOutbox.Filter ownRows = StartOutbox.dispatchable(lookup.cluster());
+    List<SendResult> results =
+        sendAll(StartTable.due(connection, ownRows, BATCH_SIZE, outbox.nowMs()));
     List<SendResult> started = new ArrayList<>();
-    // A workflow's rows become due together, or the younger ones would be retried first.
-    Map<String, Long> retryTimesMs = new HashMap<>();
-    for (SendResult result : sendAll(rows)) {
+    boolean hasFailed = false;
+    for (SendResult result : results) {
+      StartTable.Row row = result.row();
       if (result.problem() == null) {
         started.add(result);
       } else if (result.permanent()) {
         Transactions.LOG.warn(
-            "workflow \"{}\" was started in a transaction, but the cluster rejected it: {}",
-            result.row().workflowId(),
+            "workflow \"{}\" was {} in a transaction, but the cluster rejected that: {}",
+            row.workflowId(),
+            row.isSignal() ? "signalled" : "started",
             result.problem());
-        StartTable.fail(connection, result.row(), result.problem());
+        StartTable.fail(connection, row, result.problem(), outbox.nowMs());
+        hasFailed = true;
       } else {
-        long dueMs =
-            retryTimesMs.computeIfAbsent(
-                result.row().workflowId(),
-                first -> System.currentTimeMillis() + retryDelay(result.row()).toMillis());
-        StartTable.postpone(connection, result.row(), result.problem(), dueMs);
+        long dueMs = outbox.nowMs() + retryDelay(row).toMillis();
+        StartTable.postpone(connection, row, result.problem(), dueMs);
       }
     }
     if (!started.isEmpty()) {
       keepForRecovery(connection, started);
       StartTable.delete(connection, started.stream().map(SendResult::row).toList());
     }
-    return rows.size() == BATCH_SIZE;
+    return hasFailed || !started.isEmpty() || results.size() >= BATCH_SIZE;
   }
 
   /** Sends the rows of each workflow in order, and those of different workflows in parallel. */
   private List<SendResult> sendAll(List<StartTable.Row> rows) {
     // Runs at most once, and only for a batch that reuses an ID.
     FutureTask<Long> firstLostRun = new FutureTask<>(this::firstLostRun);
-    List<Future<List<SendResult>>> sent =
-        rows.stream()
-            .sorted(Comparator.comparingLong(StartTable.Row::createdMs))
-            .collect(Collectors.groupingBy(StartTable.Row::workflowId))
-            .values()
-            .stream()
-            .map(ofWorkflow -> senders.submit(() -> sendInOrder(ofWorkflow, firstLostRun)))
-            .toList();
-    return sent.stream().flatMap(each -> awaitResult(each).stream()).toList();
+    List<Future<List<SendResult>>> sent = new ArrayList<>();
+    List<SendResult> results = new ArrayList<>();
+    for (List<StartTable.Row> ofWorkflow :
+        rows.stream().collect(Collectors.groupingBy(StartTable.Row::workflowId)).values()) {
+      if (simulation != null) {
+        results.addAll(sendInOrder(ofWorkflow, firstLostRun));
+      } else {
+        sent.add(
+            senders.submit(() ->
+                ScopedValue.where(OutboxGate.BYPASS, true)
+                    .call(() -> sendInOrder(ofWorkflow, firstLostRun))));
+      }
+    }
+    sent.forEach(each -> results.addAll(awaitResult(each)));
+    return results;
   }
 
+  /** Stops at a row that will be retried. Only a start passes the signals that wait for it. */
   private List<SendResult> sendInOrder(List<StartTable.Row> rows, FutureTask<Long> firstLostRun) {
     List<SendResult> results = new ArrayList<>();
-    String delay = null;
+    boolean awaitsStart = false;
     for (StartTable.Row row : rows) {
-      SendResult result =
-          delay == null ? send(row, firstLostRun) : new SendResult(row, 0, delay, false);
-      delay = result.permanent() ? null : result.problem();
+      if (awaitsStart && row.isSignal()) {
+        continue;
+      }
+      SendResult result = send(row, firstLostRun);
       results.add(result);
+      boolean isRetried = result.problem() != null && !result.permanent();
+      if (awaitsStart || isRetried && !(row.isSignal() && result.isUnknown())) {
+        break;
+      }
+      awaitsStart = isRetried;
     }
     return results;
   }
@@ -267,7 +346,7 @@ public final class StartDispatcher implements AutoCloseable {
 
   private void keepForRecovery(Connection connection, List<SendResult> started)
       throws SQLException {
-    if (SentStartTable.exists(connection)) {
+    if (simulation == null && SentStartTable.exists(connection)) {
       String clusterId = lookup.lookUpId();
       List<SentStartTable.Sent> rows = new ArrayList<>();
       // A workflow's rows are resent in the order of these times, so they must differ.
@@ -285,28 +364,33 @@ public final class StartDispatcher implements AutoCloseable {
   private SendResult send(StartTable.Row row, FutureTask<Long> firstLostRun) {
     try {
       long leastRun = 0;
-      if (row.needsNewRun()) {
+      if (row.needsNewRun() && simulation == null) {
         // A run that the restore has reopened would absorb it. Reconciliation checks lost runs for
         // that.
         firstLostRun.run();
         leastRun = awaitResult(firstLostRun);
       }
-      long run =
-          client.start(row.type(), row.workflowId(), row.input(), row.options()).startedRun();
-      return new SendResult(row, Math.max(run, leastRun), null, false);
+      return new SendResult(row, Math.max(row.send(client), leastRun), null);
     } catch (RefusedException refused) {
       // For a start, UNKNOWN_WORKFLOW means that its queue does not exist.
-      boolean isMissing =
+      boolean isUnknown =
           refused.code() == RefusedException.Code.UNKNOWN_TYPE
               || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
-      boolean mayBeDeployedSoon = isMissing && age(row).compareTo(UPGRADE_GRACE_PERIOD) < 0;
       // An access denial is not permanent: the start succeeds once the access file is corrected.
-      boolean denied = RefusalDetail.of(refused) == RefusalDetail.DENIED;
-      return new SendResult(
-          row, 0, refused.getMessage(), !refused.retryable() && !mayBeDeployedSoon && !denied);
+      boolean mayPass =
+          refused.retryable()
+              || isUnknown && isYoung(row)
+              || RefusalDetail.of(refused) == RefusalDetail.DENIED;
+      return new SendResult(row, 0, refused.getMessage(), !mayPass, isUnknown);
+    } catch (LimitExceededException exceeded) {
+      return new SendResult(row, 0, exceeded.getMessage(), !isYoung(row), false);
     } catch (RuntimeException failed) {
-      return new SendResult(row, 0, String.valueOf(failed), false);
+      return new SendResult(row, 0, String.valueOf(failed));
     }
+  }
+
+  private boolean isYoung(StartTable.Row row) {
+    return age(row).compareTo(UPGRADE_GRACE_PERIOD) < 0;
   }
 
   private static <T> T awaitResult(Future<T> sent) {
@@ -321,12 +405,12 @@ public final class StartDispatcher implements AutoCloseable {
     }
   }
 
-  private static Duration age(StartTable.Row row) {
-    return Duration.ofMillis(Math.max(0, System.currentTimeMillis() - row.createdMs()));
+  private Duration age(StartTable.Row row) {
+    return Duration.ofMillis(Math.max(0, outbox.nowMs() - row.createdMs()));
   }
 
   /** Returns the retry delay, which is based on half of the row's age. */
-  private static Duration retryDelay(StartTable.Row row) {
+  private Duration retryDelay(StartTable.Row row) {
     Duration half = age(row).dividedBy(2).plusMillis(SHORTEST_PAUSE_MS);
     return half.compareTo(MAX_RETRY_DELAY) < 0 ? half : MAX_RETRY_DELAY;
   }
@@ -338,12 +422,28 @@ public final class StartDispatcher implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    closeActions.forEach(Runnable::run);
+    closeActions.clear();
+    if (simulation != null) {
+      discardSimulatedRows(simulation.id());
+      return;
+    }
     thread.interrupt();
     senders.shutdownNow();
     try {
       thread.join(CLOSE_TIMEOUT);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void discardSimulatedRows(String clusterId) {
+    outbox.unbind();
+    StartOutbox.Filter rows = new StartOutbox.Filter("cluster_id = ?", List.of(clusterId));
+    try {
+      scope.inTransaction(connection -> StartTable.delete(connection, rows));
+    } catch (SQLException failed) {
+      Transactions.LOG.debug("the rows of a simulated cluster stay in the outbox", failed);
     }
   }
 }

@@ -1,49 +1,93 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.ClusterStatus;
-import java.sql.PreparedStatement;
-import java.sql.SQLException;
+import io.raftoral.workflow.internal.client.RequestRouter;
+import io.raftoral.workflow.internal.client.SimulationHost;
+import io.raftoral.workflow.internal.wire.Request;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transactional outbox state that the writers and dispatchers of one {@link Transactions}
- * object share: the cluster that new workflow starts belong to, and whether {@code raftoral_starts}
- * has the columns to record that cluster. See decision 0038.
+ * object share, such as the cluster that new rows belong to. See decisions 0038 and 0136.
  */
 final class StartOutbox {
-  /** A SQL condition on {@code raftoral_starts} with its parameters. */
+  private static final int MAX_RECENT_WRITES = 10_000;
+
+  /** A SQL condition on either outbox table, with its parameters. */
   record Filter(String sql, List<String> parameters) {
     static final Filter ALL = new Filter("1 = 1", List.of());
 
-    /** Binds the parameters, beginning at index {@code first}. */
-    void bind(PreparedStatement statement, int first) throws SQLException {
-      for (int i = 0; i < parameters.size(); i++) {
-        statement.setString(first + i, parameters.get(i));
-      }
+    Filter and(String condition, List<String> more) {
+      return new Filter(
+          sql + " AND " + condition, Stream.concat(parameters.stream(), more.stream()).toList());
+    }
+
+    Filter failed() {
+      return and("failed_ms IS NOT NULL", List.of());
     }
   }
 
   private final DispatchSignal dispatchSignal = new DispatchSignal();
-  private final Runnable wakeUp = dispatchSignal::signal;
   private final ClusterIdentity configured;
   private volatile ClusterIdentity cluster;
+
+  /** How the running dispatchers reach their cluster. */
+  private final List<RequestRouter> routers = new CopyOnWriteArrayList<>();
+
+  /** A token for the last write of each workflow whose rows may be pending, oldest first. */
+  private final SequencedMap<String, Object> recentWrites = new LinkedHashMap<>();
 
   StartOutbox(ClusterIdentity configured) {
     this.configured = configured;
     cluster = configured;
   }
 
+  /** Registers a dispatcher's cluster, and returns the action that undoes this. */
+  Runnable connect(RequestRouter router) {
+    routers.add(router);
+    return () -> routers.remove(router);
+  }
+
+  /** Returns the time, which is virtual while a dispatcher serves a simulated cluster. */
+  long nowMs() {
+    for (RequestRouter router : routers) {
+      if (router.simulation() instanceof SimulationHost simulation) {
+        return simulation.nowMs();
+      }
+    }
+    return System.currentTimeMillis();
+  }
+
+  /** Asks the node in this process, if there is one; see {@link RequestRouter#checkStart}. */
+  void checkStart(Request.Start start) {
+    routers.forEach(router -> router.checkStart(start));
+  }
+
+  /** Notes that a workflow has a new row, and wakes the dispatchers. */
+  synchronized void onWrite(String workflowId) {
+    recentWrites.putLast(workflowId, new Object());
+    if (recentWrites.size() > MAX_RECENT_WRITES) {
+      recentWrites.pollFirstEntry();
+    }
+    dispatchSignal.signal();
+  }
+
+  /** Returns a token for {@link #forgetWrite}; null unless this process has written a row. */
+  synchronized @Nullable Object lastWrite(String workflowId) {
+    return recentWrites.get(workflowId);
+  }
+
+  synchronized void forgetWrite(String workflowId, Object token) {
+    recentWrites.remove(workflowId, token);
+  }
+
   /** Wakes dispatchers after a commit. */
   DispatchSignal dispatchSignal() {
     return dispatchSignal;
-  }
-
-  /**
-   * Returns an action that wakes the dispatchers. It is always the same object, so that a {@link
-   * TransactionScope} can run it once for a transaction with many starts.
-   */
-  Runnable wakeUp() {
-    return wakeUp;
   }
 
   /**
@@ -62,10 +106,9 @@ final class StartOutbox {
    * Assigns new starts to the cluster that a dispatcher has reached, and returns its identity. A
    * configured name takes precedence.
    */
-  synchronized ClusterIdentity bind(ClusterStatus status) {
+  synchronized ClusterIdentity bind(String name, String id) {
     ClusterIdentity reportedCluster =
-        new ClusterIdentity(
-            configured.name().isEmpty() ? status.cluster() : configured.name(), status.clusterId());
+        new ClusterIdentity(configured.name().isEmpty() ? name : configured.name(), id);
     if (!cluster.name().isEmpty() && !cluster.name().equals(reportedCluster.name())) {
       Transactions.LOG.warn(
           "new workflow starts now go to cluster {} instead of {}: use a separate Transactions.withCluster(…) for each cluster",
@@ -74,6 +117,11 @@ final class StartOutbox {
     }
     cluster = reportedCluster;
     return reportedCluster;
+  }
+
+  /** Forgets a simulated cluster that has ended. */
+  void unbind() {
+    cluster = configured;
   }
 
   /**

@@ -1,9 +1,9 @@
 package io.raftoral.transactions;
 
-import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.StartSignal;
 import io.raftoral.workflow.internal.payload.Envelopes;
@@ -17,14 +17,24 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The outbox table of workflow starts. Times are in milliseconds, on the nodes' clocks. */
+/**
+ * The outbox tables of workflow starts and signals. Times are in milliseconds, on the nodes' clocks.
+ * The database itself records the order of insertion, because those clocks differ.
+ */
 final class StartTable {
   private static final int MAX_FAILED_ROWS = 1_000;
   private static final int MAX_PROBLEM_CHARS = 4_000;
@@ -34,13 +44,45 @@ final class StartTable {
   private static final long NEVER = Long.MAX_VALUE;
 
   private static final int MAX_REQUEST_ID_BYTES = 256;
+  private static final String LOCK = " FOR UPDATE SKIP LOCKED";
 
   /** The time and counter of the last row ID that this process has generated. */
   private static final AtomicLong LAST_ID = new AtomicLong();
 
+  /** Signals have their own table, because a dispatcher of 0.10.0 would take them for starts. */
+  private enum Table {
+    STARTS("raftoral_starts", "workflow_type", "input"),
+    SIGNALS("raftoral_signals", "''", "''");
+
+    final String sql;
+    final String type;
+
+    /** Selects a {@link Row}. */
+    final String select;
+
+    Table(String sql, String type, String input) {
+      this.sql = sql;
+      this.type = type;
+      select =
+          "SELECT id, workflow_id, " + type + ", " + input + ", options, created_ms FROM " + sql;
+    }
+
+    static Table of(String type) {
+      return type.isEmpty() ? SIGNALS : STARTS;
+    }
+  }
+
   /**
-   * A start that is due.
+   * A row that has neither been sent nor failed permanently, without its values.
    *
+   * @param problem why its last attempt has failed; null before the first one
+   */
+  record Pending(String id, String workflowId, String type, @Nullable String problem) {}
+
+  /**
+   * A start or a signal.
+   *
+   * @param type empty for a signal, which {@code options} then has
    * @param storedOptions its serialized options, null for the default
    */
   record Row(
@@ -53,6 +95,20 @@ final class StartTable {
     /** Parses the options lazily, so that a row from a newer release cannot block the others. */
     StartOptions options() {
       return StartTable.options(storedOptions, id);
+    }
+
+    boolean isSignal() {
+      return type.isEmpty();
+    }
+
+    /** Sends the row, and returns the run that a start has created or found. */
+    long send(RaftoralClient client) {
+      if (!isSignal()) {
+        return client.start(type, workflowId, input, options()).startedRun();
+      }
+      StartSignal signal = Objects.requireNonNull(options().signal());
+      client.signal(workflowId, signal.name(), requestIds().getLast(), json(signal));
+      return 0;
     }
 
     /** The IDs under one of which the cluster knows the start's signal. */
@@ -124,7 +180,7 @@ final class StartTable {
                 .encode("the value of signal " + signal.name(), Object.class, signal.value()));
   }
 
-  /** Inserts a start. Encrypted values stay sealed until they reach the cluster. */
+  /** Inserts a start or a signal. Encrypted values stay sealed until they reach the cluster. */
   static void insert(
       Connection connection,
       StartOutbox outbox,
@@ -135,25 +191,31 @@ final class StartTable {
       Envelopes envelopes)
       throws SQLException {
     ClusterIdentity cluster = outbox.cluster();
-    long nowMs = System.currentTimeMillis();
+    boolean isSignal = type.isEmpty();
+    long nowMs = outbox.nowMs();
     try (PreparedStatement insert =
         connection.prepareStatement(
-            "INSERT INTO raftoral_starts (id, workflow_id, workflow_type, input, options, created_ms, due_ms"
-                + ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")) {
-      String id = nextId(nowMs);
+            "INSERT INTO "
+                + Table.of(type).sql
+                + " (id, workflow_id, options, created_ms, due_ms, cluster_name, cluster_id"
+                + (isSignal ? ") VALUES (" : ", workflow_type, input) VALUES (?, ?, ")
+                + "?, ?, ?, ?, ?, ?, ?)")) {
+      String id = nextId(System.currentTimeMillis());
       insert.setString(1, id);
       insert.setString(2, workflowId);
-      insert.setString(3, type);
-      insert.setString(4, input);
       insert.setString(
-          5,
+          3,
           options.equals(StartOptions.DEFAULT)
               ? null
               : json(withRequestIdHeader(options, id), envelopes));
-      insert.setLong(6, nowMs);
-      insert.setLong(7, nowMs);
-      insert.setString(8, cluster.name().isEmpty() ? null : cluster.name());
-      insert.setString(9, cluster.id().isEmpty() ? null : cluster.id());
+      insert.setLong(4, nowMs);
+      insert.setLong(5, nowMs);
+      insert.setString(6, cluster.name().isEmpty() ? null : cluster.name());
+      insert.setString(7, cluster.id().isEmpty() ? null : cluster.id());
+      if (!isSignal) {
+        insert.setString(8, type);
+        insert.setString(9, envelopes.seal(input));
+      }
       insert.executeUpdate();
     }
   }
@@ -192,75 +254,84 @@ final class StartTable {
         .toString();
   }
 
-  /**
-   * Returns the sort key that keeps the rows of one millisecond in insertion order. Releases before
-   * 0.8.0 write random IDs, which would shuffle their rows. MySQL stores rows by ID anyway, and
-   * would lock every due row to sort by an expression.
-   */
-  private static String insertionOrder(Connection connection) throws SQLException {
-    return Dialects.isMySql(connection)
-        ? ", id"
-        : ", CASE WHEN substr(id, 15, 1) = '7' THEN id END";
-  }
-
   private static String json(StartOptions options, Envelopes envelopes) {
     return Payloads.text(
         Payloads.ofRequests()
             .encode("options of a start", KeptOptions.class, KeptOptions.of(options, envelopes)));
   }
 
-  /** Locks starts that are due and that nobody else has locked. */
-  static List<Row> due(Connection connection, StartOutbox.Filter filter, int limit)
+  /**
+   * Locks the rows to send next, in the order of their insertion. A row is taken only together with
+   * all earlier pending rows of its workflow, so no other dispatcher can overtake it.
+   */
+  static List<Row> due(Connection connection, StartOutbox.Filter filter, int limit, long nowMs)
       throws SQLException {
-    try (PreparedStatement select =
-        connection.prepareStatement(
-            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ? AND "
-                + filter.sql()
-                + " ORDER BY due_ms"
-                + insertionOrder(connection)
-                + " LIMIT "
-                + limit
-                + " FOR UPDATE SKIP LOCKED")) {
-      select.setLong(1, System.currentTimeMillis());
-      filter.bind(select, 2);
-      List<Row> rows = new ArrayList<>();
-      try (ResultSet resultSet = select.executeQuery()) {
-        while (resultSet.next()) {
-          rows.add(row(resultSet));
+    Map<String, Row> firstRows = new HashMap<>();
+    for (Table table : Table.values()) {
+      StringBuilder sql = new StringBuilder(table.select + " r WHERE due_ms <= ? AND ");
+      List<Object> parameters = new ArrayList<>(List.of(nowMs));
+      for (Table other : Table.values()) {
+        sql.append("NOT EXISTS (SELECT 1 FROM ")
+            .append(other.sql)
+            .append(" e WHERE e.workflow_id = r.workflow_id AND e.inserted <= r.inserted")
+            .append(" AND (e.inserted < r.inserted OR e.id < r.id) AND e.failed_ms IS NULL AND ")
+            .append(filter.sql())
+            .append(") AND ");
+        parameters.addAll(filter.parameters());
+      }
+      sql.append(filter.sql()).append(" ORDER BY due_ms LIMIT ").append(limit).append(LOCK);
+      parameters.addAll(filter.parameters());
+      select(connection, sql.toString(), parameters, StartTable::row)
+          .forEach(row -> firstRows.put(row.id(), row));
+    }
+    List<String> workflowIds = firstRows.values().stream().map(Row::workflowId).toList();
+    List<Row> rows = new ArrayList<>();
+    Set<String> interrupted = new HashSet<>();
+    for (Pending next : pending(connection, filter, workflowIds, 2 * limit)) {
+      if (!interrupted.contains(next.workflowId())) {
+        Row row = firstRows.get(next.id());
+        row = row == null ? find(connection, next, LOCK) : row;
+        if (row == null) {
+          interrupted.add(next.workflowId());
+        } else {
+          rows.add(row);
         }
       }
-      return rows;
     }
+    return rows;
   }
 
-  /** Returns the IDs of the waiting starts that have options, oldest first. */
-  static List<String> waitingWithOptions(Connection connection, StartOutbox.Filter filter)
+  /** Returns the first pending rows of some workflows, in the order of their insertion. */
+  static List<Pending> pending(
+      Connection connection, StartOutbox.Filter filter, List<String> workflowIds, int limit)
       throws SQLException {
-    try (PreparedStatement select =
-            connection.prepareStatement(
-                "SELECT id FROM raftoral_starts WHERE failed_ms IS NULL AND options IS NOT NULL AND "
-                    + filter.sql()
-                    + " ORDER BY created_ms"
-                    + insertionOrder(connection));
-        ResultSet resultSet = query(select, filter)) {
-      List<String> ids = new ArrayList<>();
-      while (resultSet.next()) {
-        ids.add(resultSet.getString(1));
-      }
-      return ids;
+    if (workflowIds.isEmpty()) {
+      return List.of();
     }
+    String marks = "?" + ", ?".repeat(workflowIds.size() - 1);
+    return pending(connection, filter.and("workflow_id IN (" + marks + ")", workflowIds), limit);
   }
 
-  /** Returns a start, or null if it has been sent. */
-  static @Nullable Row find(Connection connection, String id) throws SQLException {
-    try (PreparedStatement select =
-        connection.prepareStatement(
-            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE id = ?")) {
-      select.setString(1, id);
-      try (ResultSet resultSet = select.executeQuery()) {
-        return resultSet.next() ? row(resultSet) : null;
-      }
-    }
+  static List<Pending> pending(Connection connection, StartOutbox.Filter filter, int limit)
+      throws SQLException {
+    return selectFromBoth(
+        connection,
+        "problem, inserted",
+        filter.and("failed_ms IS NULL", List.of()),
+        "inserted, id LIMIT " + limit,
+        row -> new Pending(row.getString(1), row.getString(2), row.getString(3), row.getString(4)));
+  }
+
+  /** Returns null if the row has been sent, or has failed. */
+  static @Nullable Row find(Connection connection, Pending row) throws SQLException {
+    return find(connection, row, "");
+  }
+
+  private static @Nullable Row find(Connection connection, Pending row, String lock)
+      throws SQLException {
+    String sql = Table.of(row.type()).select + " WHERE id = ? AND failed_ms IS NULL" + lock;
+    List<Row> found = select(connection, sql, List.of(row.id()), StartTable::row);
+    return found.isEmpty() ? null : found.getFirst();
   }
 
   /** Reads the first six columns. */
@@ -284,16 +355,26 @@ final class StartTable {
     return ((KeptOptions) Objects.requireNonNull(storedOptions)).options(id);
   }
 
-  /** Deletes the starts that the cluster has accepted. */
-  static void delete(Connection connection, List<Row> started) throws SQLException {
-    try (PreparedStatement delete =
-        connection.prepareStatement("DELETE FROM raftoral_starts WHERE id = ?")) {
-      for (Row each : started) {
-        delete.setString(1, each.id());
-        delete.addBatch();
+  /** Deletes the rows that the cluster has accepted. */
+  static void delete(Connection connection, List<Row> sent) throws SQLException {
+    for (Table table : Table.values()) {
+      List<String> ids =
+          sent.stream().filter(row -> Table.of(row.type()) == table).map(Row::id).toList();
+      if (!ids.isEmpty()) {
+        try (PreparedStatement delete =
+            connection.prepareStatement("DELETE FROM " + table.sql + " WHERE id = ?")) {
+          for (String id : ids) {
+            delete.setString(1, id);
+            delete.addBatch();
+          }
+          delete.executeBatch();
+        }
       }
-      delete.executeBatch();
     }
+  }
+
+  static int delete(Connection connection, StartOutbox.Filter filter) throws SQLException {
+    return updateBoth(connection, "DELETE FROM ", "", List.of(), filter);
   }
 
   /** Records a transient failure and the next attempt's time. */
@@ -303,8 +384,9 @@ final class StartTable {
   }
 
   /** Records a permanent failure. */
-  static void fail(Connection connection, Row row, String problem) throws SQLException {
-    fail(connection, row, problem, NEVER, System.currentTimeMillis());
+  static void fail(Connection connection, Row row, String problem, long nowMs)
+      throws SQLException {
+    fail(connection, row, problem, NEVER, nowMs);
   }
 
   private static void fail(
@@ -312,7 +394,9 @@ final class StartTable {
       throws SQLException {
     try (PreparedStatement update =
         connection.prepareStatement(
-            "UPDATE raftoral_starts SET due_ms = ?, failed_ms = ?, problem = ? WHERE id = ?")) {
+            "UPDATE "
+                + Table.of(row.type()).sql
+                + " SET due_ms = ?, failed_ms = ?, problem = ? WHERE id = ?")) {
       update.setLong(1, dueMs);
       update.setObject(2, failedMs, java.sql.Types.BIGINT);
       update.setString(
@@ -325,85 +409,134 @@ final class StartTable {
 
   static List<FailedStart> failed(Connection connection, StartOutbox.Filter filter)
       throws SQLException {
-    try (PreparedStatement select =
-            connection.prepareStatement(
-                "SELECT workflow_id, workflow_type, problem, failed_ms FROM raftoral_starts WHERE failed_ms IS NOT NULL AND "
-                    + filter.sql()
-                    + " ORDER BY failed_ms DESC LIMIT "
-                    + MAX_FAILED_ROWS);
-        ResultSet resultSet = query(select, filter)) {
-      List<FailedStart> failed = new ArrayList<>();
-      while (resultSet.next()) {
-        failed.add(
+    return selectFromBoth(
+        connection,
+        "problem, failed_ms",
+        filter.failed(),
+        "failed_ms DESC LIMIT " + MAX_FAILED_ROWS,
+        row ->
             new FailedStart(
-                resultSet.getString(1),
-                resultSet.getString(2),
-                resultSet.getString(3),
-                Instant.ofEpochMilli(resultSet.getLong(4))));
-      }
-      return failed;
-    }
+                row.getString(2),
+                row.getString(3),
+                row.getString(4),
+                Instant.ofEpochMilli(row.getLong(5))));
   }
 
-  static int retry(Connection connection, StartOutbox.Filter filter, String workflowId)
+  /** Makes rows due, as if they had just been inserted. They keep their order. */
+  static int retry(Connection connection, StartOutbox.Filter filter, long nowMs)
       throws SQLException {
-    try (PreparedStatement update =
-        connection.prepareStatement(
-            "UPDATE raftoral_starts SET due_ms = ?, created_ms = ?, failed_ms = NULL WHERE workflow_id = ? AND failed_ms IS NOT NULL AND "
-                + filter.sql())) {
-      long nowMs = System.currentTimeMillis();
-      update.setLong(1, nowMs);
-      update.setLong(2, nowMs);
-      update.setString(3, workflowId);
-      filter.bind(update, 4);
-      return update.executeUpdate();
-    }
+    return updateBoth(
+        connection,
+        "UPDATE ",
+        " SET due_ms = ?, created_ms = ?, failed_ms = NULL, problem = NULL",
+        List.of(nowMs, nowMs),
+        filter);
   }
 
-  /**
-   * The clusters with starts outside of {@code ownRows} that have been due for at least {@code
-   * overdue}: nobody dispatches for them.
-   */
+  /** The clusters with rows outside of {@code ownRows} that were due before a time. */
   static List<ClusterIdentity> neglectedClusters(
-      Connection connection, StartOutbox.Filter ownRows, Duration overdue) throws SQLException {
-    try (PreparedStatement select =
-        connection.prepareStatement(
-            "SELECT DISTINCT cluster_name, cluster_id FROM raftoral_starts WHERE due_ms < ? AND NOT ("
-                + ownRows.sql()
-                + ") ORDER BY cluster_name, cluster_id LIMIT "
-                + MAX_NEGLECTED)) {
-      select.setLong(1, System.currentTimeMillis() - overdue.toMillis());
-      ownRows.bind(select, 2);
-      List<ClusterIdentity> clusters = new ArrayList<>();
+      Connection connection, StartOutbox.Filter ownRows, long beforeMs) throws SQLException {
+    Set<ClusterIdentity> clusters = new LinkedHashSet<>();
+    for (Table table : Table.values()) {
+      clusters.addAll(
+          select(
+              connection,
+              "SELECT DISTINCT cluster_name, cluster_id FROM "
+                  + table.sql
+                  + " WHERE due_ms < ? AND NOT ("
+                  + ownRows.sql()
+                  + ") ORDER BY cluster_name, cluster_id LIMIT "
+                  + MAX_NEGLECTED,
+              concat(List.of(beforeMs), ownRows.parameters()),
+              row ->
+                  new ClusterIdentity(
+                      row.getString(1), Objects.requireNonNullElse(row.getString(2), ""))));
+    }
+    return List.copyOf(clusters);
+  }
+
+  static StartCounts count(Connection connection, StartOutbox.Filter filter, long nowMs)
+      throws SQLException {
+    return select(
+            connection,
+            "SELECT count(*), count(failed_ms), min(CASE WHEN failed_ms IS NULL THEN created_ms END) FROM ("
+                + union("failed_ms, created_ms", filter)
+                + ") r",
+            concat(filter.parameters(), filter.parameters()),
+            row -> {
+              long waiting = row.getLong(1) - row.getLong(2);
+              long ageMs = waiting == 0 ? 0 : Math.max(0, nowMs - row.getLong(3));
+              return new StartCounts(waiting, row.getLong(2), Duration.ofMillis(ageMs));
+            })
+        .getFirst();
+  }
+
+  private interface RowReader<T> {
+    T read(ResultSet row) throws SQLException;
+  }
+
+  /** Selects the ID, workflow ID and type of the rows of both tables, and then more columns. */
+  private static String union(String columns, StartOutbox.Filter filter) {
+    return Arrays.stream(Table.values())
+        .map(table ->
+            "SELECT id, workflow_id, "
+                + table.type
+                + ", "
+                + columns
+                + " FROM "
+                + table.sql
+                + " WHERE "
+                + filter.sql())
+        .collect(Collectors.joining(" UNION ALL "));
+  }
+
+  private static <T> List<T> selectFromBoth(
+      Connection connection,
+      String columns,
+      StartOutbox.Filter filter,
+      String order,
+      RowReader<T> reader)
+      throws SQLException {
+    String sql = union(columns, filter) + " ORDER BY " + order;
+    return select(connection, sql, concat(filter.parameters(), filter.parameters()), reader);
+  }
+
+  private static <T> List<T> select(
+      Connection connection, String sql, List<?> parameters, RowReader<T> reader)
+      throws SQLException {
+    try (PreparedStatement select = connection.prepareStatement(sql)) {
+      bind(select, parameters);
+      List<T> rows = new ArrayList<>();
       try (ResultSet resultSet = select.executeQuery()) {
         while (resultSet.next()) {
-          clusters.add(
-              new ClusterIdentity(
-                  resultSet.getString(1), Objects.requireNonNullElse(resultSet.getString(2), "")));
+          rows.add(reader.read(resultSet));
         }
       }
-      return clusters;
+      return rows;
     }
   }
 
-  private static ResultSet query(PreparedStatement select, StartOutbox.Filter filter)
+  private static int updateBoth(
+      Connection connection, String verb, String set, List<?> values, StartOutbox.Filter filter)
       throws SQLException {
-    filter.bind(select, 1);
-    return select.executeQuery();
+    int count = 0;
+    for (Table table : Table.values()) {
+      try (PreparedStatement update =
+          connection.prepareStatement(verb + table.sql + set + " WHERE " + filter.sql())) {
+        bind(update, concat(values, filter.parameters()));
+        count += update.executeUpdate();
+      }
+    }
+    return count;
   }
 
-  static StartCounts count(Connection connection, StartOutbox.Filter filter) throws SQLException {
-    try (PreparedStatement select =
-            connection.prepareStatement(
-                "SELECT count(*), count(failed_ms), min(CASE WHEN failed_ms IS NULL THEN created_ms END) FROM raftoral_starts WHERE "
-                    + filter.sql());
-        ResultSet resultSet = query(select, filter)) {
-      resultSet.next();
-      long failed = resultSet.getLong(2);
-      long waiting = resultSet.getLong(1) - failed;
-      long ageMs =
-          waiting == 0 ? 0 : Math.max(0, System.currentTimeMillis() - resultSet.getLong(3));
-      return new StartCounts(waiting, failed, Duration.ofMillis(ageMs));
+  private static void bind(PreparedStatement statement, List<?> parameters) throws SQLException {
+    for (int i = 0; i < parameters.size(); i++) {
+      statement.setObject(i + 1, parameters.get(i));
     }
+  }
+
+  private static List<?> concat(List<?> first, List<?> second) {
+    return Stream.<Object>concat(first.stream(), second.stream()).toList();
   }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.transactions;
 
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.internal.client.SimulationHost;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
@@ -62,6 +63,14 @@ final class StepKey {
               + " can be stored");
     }
     return key;
+  }
+
+  /** Simulated clusters repeat their operation keys, so each has its own namespace. */
+  static String ofCurrentStep(String operationKey) {
+    return of(
+        SimulationHost.CURRENT.isBound()
+            ? SimulationHost.CURRENT.get() + ":" + operationKey
+            : operationKey);
   }
 
   /** Parses the run from a key; null if it is not an operation key. */

@@ -35,7 +35,7 @@ final class StepPurge {
   /** How long a partitioned node may still attempt a step of a finished run. */
   private static final Duration LATE_STEP_GRACE = Duration.ofHours(1);
 
-  private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
+  static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
   private final TransactionScope scope;
   private final RaftoralClient client;

@@ -1,11 +1,13 @@
 package io.raftoral.transactions;
 
+import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.ConfigurationException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
@@ -31,11 +33,14 @@ final class Tables {
    */
   static void create(Connection connection) throws SQLException {
     if (!exist(connection)) {
-      createInitial(connection);
+      runOrAwait(connection, "", Tables::exist);
     }
     migrate(connection, 2, Tables::hasClusterColumns);
     migrate(connection, 3, SentStartTable::exists);
     migrate(connection, 4, Tables::hasStepNames);
+    if (!hasSignals(connection)) {
+      runOrAwait(connection, "-5", Tables::hasSignals);
+    }
     check(connection);
   }
 
@@ -47,6 +52,9 @@ final class Tables {
     }
     if (!hasStepNames(connection)) {
       missing.add("migration 4");
+    }
+    if (!hasSignals(connection)) {
+      missing.add("migration 5");
     }
     if (!missing.isEmpty()) {
       throw new ConfigurationException(
@@ -73,8 +81,11 @@ final class Tables {
     }
   }
 
-  private static void createInitial(Connection connection) throws SQLException {
-    for (String statement : migration(connection, "").split(";\\s*(?:\\n|$)", -1)) {
+  /** Runs a migration of several statements, or waits for the node that is running it. */
+  private static void runOrAwait(
+      Connection connection, String suffix, TransactionBody<Boolean, RuntimeException> isApplied)
+      throws SQLException {
+    for (String statement : migration(connection, suffix).split(";\\s*(?:\\n|$)", -1)) {
       if (statement.isBlank()) {
         continue;
       }
@@ -82,7 +93,7 @@ final class Tables {
         create.execute(statement);
       } catch (SQLException failed) {
         RetryWindow retries = new RetryWindow(CONCURRENT_CREATION_TIMEOUT);
-        while (!exist(connection)) {
+        while (!isApplied.run(connection)) {
           if (!retries.pause()) {
             throw failed;
           }
@@ -100,6 +111,25 @@ final class Tables {
   /** Whether migration 4 was applied. */
   private static boolean hasStepNames(Connection connection) throws SQLException {
     return hasColumn(connection, "raftoral_steps", "step_name");
+  }
+
+  /** Whether migration 5 was applied. */
+  private static boolean hasSignals(Connection connection) throws SQLException {
+    return hasColumn(connection, "raftoral_starts", "inserted")
+        && hasTable(connection, "raftoral_signals");
+  }
+
+  /** Reads the catalog, because a failing query would abort a PostgreSQL transaction. */
+  static boolean hasTable(Connection connection, String table) throws SQLException {
+    DatabaseMetaData catalog = connection.getMetaData();
+    String name = catalog.storesUpperCaseIdentifiers() ? table.toUpperCase(Locale.ROOT) : table;
+    try (Statement query = connection.createStatement();
+        ResultSet found =
+            Dialects.isPostgres(connection) // The table may be in any schema of the search path.
+                ? query.executeQuery("SELECT 1 WHERE to_regclass('" + table + "') IS NOT NULL")
+                : catalog.getTables(connection.getCatalog(), connection.getSchema(), name, null)) {
+      return found.next();
+    }
   }
 
   /** Does not name the columns, because an error would abort a PostgreSQL transaction. */

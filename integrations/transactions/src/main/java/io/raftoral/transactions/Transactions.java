@@ -3,7 +3,9 @@ package io.raftoral.transactions;
 import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
@@ -45,10 +47,9 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Requires the tables {@code raftoral_steps} and {@code raftoral_starts}. This package contains
- * four migrations per database: {@code postgresql.sql}, and {@code postgresql-2.sql} to {@code
- * postgresql-4.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
- * commits durable before it acknowledges them.
+ * <p>Requires its own tables. This package contains five migrations per database: {@code
+ * postgresql.sql}, and {@code postgresql-2.sql} to {@code postgresql-5.sql}, and likewise for {@code
+ * mariadb} and {@code h2}. The database must make commits durable before it acknowledges them.
  */
 public final class Transactions extends WorkflowStarts {
   /**
@@ -169,7 +170,7 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Returns a copy with the given size limit for step results and workflow inputs. A larger start
+   * Returns a copy with the given size limit for step results, inputs and signals. A larger start
    * signal only logs a warning. Use the same value as for {@code NodeBuilder.maxPayloadBytes}.
    */
   public Transactions withMaxPayloadBytes(int changed) {
@@ -205,7 +206,7 @@ public final class Transactions extends WorkflowStarts {
    * workflow waits for the commit. If the commit or an after-commit hook throws, this method checks
    * by the key whether the transaction committed, and returns the result if so.
    *
-   * @param type the class of the result, or {@code Void.class} if there is none
+   * @param type the class of the result
    * @throws IllegalStateException if called outside a side effect, in a read-only one, on a thread
    *     that is already in a transaction, or a second time in one side effect, which would reuse
    *     the key
@@ -229,6 +230,24 @@ public final class Transactions extends WorkflowStarts {
     return step(effect(), type.type(), body);
   }
 
+  /** The body of a transactional step that has no result. */
+  @FunctionalInterface
+  public interface Statements<E extends Exception> {
+    /** See {@link TransactionBody#run}. */
+    void run(Connection connection) throws SQLException, E;
+  }
+
+  /** Runs a transactional step that has no result. See {@link #once(Class, TransactionBody)}. */
+  public <E extends Exception> void once(Statements<E> body) throws E {
+    this.<@Nullable Void, E>step(
+        effect(),
+        Void.class,
+        connection -> {
+          body.run(connection);
+          return null;
+        });
+  }
+
   private static EffectContext effect() {
     try {
       return Workflow.effect();
@@ -249,6 +268,12 @@ public final class Transactions extends WorkflowStarts {
     if (effect.progress() instanceof CommitGuard guard && guard.isReadOnly()) {
       throw new IllegalStateException(name + CommitGuard.READ_WITH_COMMIT);
     }
+    if (!envelopes.areSecret()
+        && effect.progress() instanceof CommitGuard guard
+        && guard.valueCodec() instanceof ValueCodec ofNode) {
+      // A node resumes its runs before dispatch(…) can refuse this instance.
+      return withValueCodec(ofNode).step(effect, type, body);
+    }
     if (!EffectUses.isFirst(effect, database)) {
       throw new IllegalStateException(
           name
@@ -258,7 +283,7 @@ public final class Transactions extends WorkflowStarts {
     if (effect.progress() instanceof AttemptKeySource source) {
       source.onKeyStored();
     }
-    String key = StepKey.of(effect.operationKey());
+    String key = StepKey.ofCurrentStep(effect.operationKey());
     CodecWait codec = new CodecWait(envelopes, name);
     codec.awaitEncryption();
     RetryWindow retries = new RetryWindow(retryTimeout);
@@ -427,13 +452,29 @@ public final class Transactions extends WorkflowStarts {
         what, Payloads.text(Payloads.ofRequests().trusted().encode(what, type, value)));
   }
 
-  private void checkStart(String id, String input, StartOptions options) {
+  /** Checks and inserts a start, or a signal if the type is empty. */
+  private void insert(
+      Connection connection, String type, String id, String input, StartOptions options)
+      throws SQLException {
+    if (!type.isEmpty() && options.idReuse() == IdReuse.NEVER) {
+      StartConflicts.check(connection, outbox, envelopes, type, id, input);
+    }
+    StartTable.insert(connection, outbox, type, id, input, options, envelopes);
+  }
+
+  private static String describe(String type, String id) {
+    return (type.isEmpty() ? "the signal to" : "the start of") + " workflow \"" + id + "\"";
+  }
+
+  private void checkSizes(String type, String id, String input, StartOptions options) {
     checkSize("the input of workflow \"" + id + "\"", input);
     StartSignal signal = options.signal();
     if (signal == null) {
       return;
     }
-    if (StartTable.json(signal).getBytes(StandardCharsets.UTF_8).length > maxPayloadBytes) {
+    if (type.isEmpty()) {
+      checkSize(describe(type, id), StartTable.json(signal));
+    } else if (StartTable.json(signal).getBytes(StandardCharsets.UTF_8).length > maxPayloadBytes) {
       // Only a warning, because the cluster may accept it.
       LOG.warn(
           "the value of signal {} for workflow \"{}\" exceeds the limit of {} bytes (withMaxPayloadBytes)."
@@ -522,7 +563,7 @@ public final class Transactions extends WorkflowStarts {
   private static TransactionFailedException transactionFailure(String what, Exception failed) {
     String advice =
         SqlFailures.isMissingTable(failed) || SqlFailures.isMissingColumn(failed)
-            ? "; if a table raftoral_… or one of its columns is missing, run the migrations 1, 2 and 4 of the artifact raftoral-transactions, or call createTables()"
+            ? "; if a table raftoral_… or one of its columns is missing, run the migrations 1, 2, 4 and 5 of the artifact raftoral-transactions, or call createTables()"
             : "";
     return new TransactionFailedException(
         what + " has failed: " + failed.getMessage() + advice, failed);
@@ -536,6 +577,8 @@ public final class Transactions extends WorkflowStarts {
    * @throws TransactionFailedException if the database rejects the transaction, or rolled it back
    *     after an error that the body caught; after a lost connection, the transaction may
    *     nevertheless have committed
+   * @throws OutcomeUnknownException on MariaDB and MySQL, if a statement that bypassed the body's
+   *     connection has ended the transaction; the later changes are rolled back
    */
   public <T extends @Nullable Object, E extends Exception> T inTransaction(
       TransactionBody<T, E> body) throws E {
@@ -577,37 +620,34 @@ public final class Transactions extends WorkflowStarts {
     return new WorkflowStarts() {
       @Override
       void record(String type, String id, String input, StartOptions options) {
-        checkStart(id, input, options);
+        checkSizes(type, id, input, options);
         try {
           if (connection.getAutoCommit()) {
             throw new IllegalStateException(
-                "the start of workflow \""
-                    + id
-                    + "\" would commit outside of a transaction: call setAutoCommit(false) on its connection first");
+                describe(type, id)
+                    + " would commit outside of a transaction: call setAutoCommit(false) on its connection first");
           }
-          StartTable.insert(
-              connection, outbox, type, id, envelopes.seal(input), options, envelopes);
+          insert(connection, type, id, input, options);
         } catch (SQLException failed) {
-          throw transactionFailure("the start of workflow \"" + id + "\"", failed);
+          throw transactionFailure(describe(type, id), failed);
         }
-        outbox.dispatchSignal().signal();
+        outbox.onWrite(id);
       }
     };
   }
 
   @Override
   void record(String type, String id, String input, StartOptions options) {
-    checkStart(id, input, options);
+    checkSizes(type, id, input, options);
     try {
       scope.<@Nullable Void, RuntimeException>join(connection -> {
-        Connection checked = BodyConnection.checked(connection);
-        StartTable.insert(checked, outbox, type, id, envelopes.seal(input), options, envelopes);
+        insert(BodyConnection.checked(connection), type, id, input, options);
         return null;
       });
     } catch (SQLException failed) {
-      throw transactionFailure("the start of workflow \"" + id + "\"", failed);
+      throw transactionFailure(describe(type, id), failed);
     }
-    scope.afterCommit(outbox.wakeUp());
+    scope.afterCommit(() -> outbox.onWrite(id));
   }
 
   /**
@@ -619,16 +659,20 @@ public final class Transactions extends WorkflowStarts {
    * Unless {@link #withCluster} was used, this call waits up to five seconds for the cluster's
    * name.
    *
+   * <p>The client's own requests about a workflow then wait for that workflow's committed rows.
+   * With the client of a simulated cluster, the simulator runs the dispatcher.
+   *
    * @param client the client to send starts with; closing the dispatcher does not close it
-   * @throws ConfigurationException if the tables lack migration 2 or 4
+   * @throws ConfigurationException if the tables lack a required migration, or if the client has a
+   *     value codec and this instance has none
    */
   public StartDispatcher dispatch(RaftoralClient client) {
     if (!envelopes.areSecret()
         && client instanceof ProtocolClient own
         && own.envelopes().areSecret()) {
-      LOG.warn(
-          "The cluster has a value codec, but these Transactions store inputs and results unencrypted in the database."
-              + " Call withValueCodec; with Spring Boot, declare the ValueCodec as a bean");
+      throw new ConfigurationException(
+          "the cluster has a value codec, but these Transactions would store inputs and signals unencrypted in the database:"
+              + " call withValueCodec. With Spring Boot, declare the ValueCodec as a bean, and not in a NodeBuilderCustomizer");
     }
     try (Connection connection = database.getConnection()) {
       Tables.check(connection);
@@ -643,7 +687,7 @@ public final class Transactions extends WorkflowStarts {
     return outbox;
   }
 
-  /** Returns up to 1,000 workflow starts that the cluster rejected permanently, newest first. */
+  /** Returns up to 1,000 starts and signals that the cluster has rejected, newest first. */
   public List<FailedStart> failedStarts() {
     return query(
         "failed starts",
@@ -651,17 +695,28 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Queues the failed starts of a workflow ID to be sent again, and returns their number. Call it
+   * Queues the failed starts and signals of a workflow ID to be sent again, and returns their number. Call it
    * after fixing the cause of the rejection.
    */
   public int retryFailedStarts(String workflowId) {
     int retriedCount =
         query(
             "failed starts",
-            connection ->
-                StartTable.retry(connection, StartOutbox.visible(outbox.cluster()), workflowId));
-    outbox.dispatchSignal().signal();
+            connection -> StartTable.retry(connection, failedRows(workflowId), outbox.nowMs()));
+    outbox.onWrite(workflowId);
     return retriedCount;
+  }
+
+  /** Deletes the failed starts and signals of a workflow ID, and returns their number. */
+  public int discardFailedStarts(String workflowId) {
+    return query(
+        "failed starts", connection -> StartTable.delete(connection, failedRows(workflowId)));
+  }
+
+  private StartOutbox.Filter failedRows(String workflowId) {
+    return StartOutbox.visible(outbox.cluster())
+        .failed()
+        .and("workflow_id = ?", List.of(workflowId));
   }
 
   /**
@@ -679,9 +734,9 @@ public final class Transactions extends WorkflowStarts {
    */
   public long purgeSteps(RaftoralClient client, Instant oldestBackup) {
     try {
-      return new StepPurge(
-              new DataSourceScope(database, DataSourceScope.AS_CONFIGURED), client, oldestBackup)
-          .run();
+      TransactionScope plain = new DataSourceScope(database, DataSourceScope.AS_CONFIGURED);
+      return ScopedValue.where(OutboxGate.BYPASS, true)
+          .call(new StepPurge(plain, client, oldestBackup)::run);
     } catch (SQLException failed) {
       throw transactionFailure("the purge of steps", failed);
     }
@@ -702,7 +757,9 @@ public final class Transactions extends WorkflowStarts {
   public RecoveryReport reconcile(RaftoralClient client) {
     try {
       RestoreReconciler reconciler = new RestoreReconciler(client);
-      reconciler.reconcile(database::getConnection);
+      var _ =
+          ScopedValue.where(OutboxGate.BYPASS, true)
+              .call(() -> reconciler.reconcile(database::getConnection));
       RecoveryReport report = reconciler.finish();
       report.warnings().forEach(warning -> LOG.warn("{}", warning));
       return report;

@@ -7,22 +7,23 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.spi.AnnotatedClasses;
+import io.raftoral.workflow.internal.spi.Providers;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts workflows through a transactional outbox, so that they start if and only if the
- * transaction commits. Each start inserts a row in the transaction, and a {@link StartDispatcher}
- * on any node sends it to the cluster soon after the commit. These methods therefore return no
- * handle: use {@code client.find(Checkout.class, id)} to wait for the result.
+ * Starts and signals workflows through a transactional outbox, if and only if the transaction
+ * commits. Each call inserts a row in the transaction, and a {@link StartDispatcher} on any node
+ * sends a workflow's rows in order, soon after the commit. These methods therefore return no handle:
+ * use {@code client.find(Checkout.class, id)} to wait for the result.
  *
- * <p>A workflow ID identifies one run, as with {@code RaftoralClient.start}. If the ID belongs to a
- * run with another type or input, the start is kept as {@linkplain Transactions#failedStarts
- * failed}.
+ * <p>A workflow ID identifies one run, as with {@code RaftoralClient.start}. If it belongs to a run
+ * with another type or input, the start throws a {@link io.raftoral.workflow.RefusedException} where
+ * the outbox or this process's node shows that. Otherwise it is kept as {@linkplain
+ * Transactions#failedStarts failed}.
  */
 public abstract class WorkflowStarts {
   private static final int MAX_ID_BYTES = 256;
@@ -30,19 +31,21 @@ public abstract class WorkflowStarts {
   /** Prevents subclasses outside this package. */
   WorkflowStarts() {}
 
-  /** Makes a start part of the transaction. */
+  /** Makes a start part of the transaction, or a signal if the type is empty. */
   abstract void record(String type, String id, String input, StartOptions options);
 
   /**
    * Returns a view that starts runs with the given options. Those that they leave at the default
-   * keep this view's values.
+   * keep this view's values. A signal uses only their request ID.
    */
   public WorkflowStarts with(StartOptions options) {
     WorkflowStarts delegate = this;
     return new WorkflowStarts() {
       @Override
-      void record(String type, String id, String input, StartOptions defaults) {
-        delegate.record(type, id, input, options);
+      void record(String type, String id, String input, StartOptions given) {
+        String requestId = options.requestId();
+        StartOptions ofSignal = requestId == null ? given : given.withRequestId(requestId);
+        delegate.record(type, id, input, type.isEmpty() ? ofSignal : options);
       }
 
       @Override
@@ -69,19 +72,57 @@ public abstract class WorkflowStarts {
    * Starts a run of the newest version of the named workflow type, with its input given as JSON.
    */
   public final void start(String type, String id, String inputJson) {
+    if (type.isEmpty()) {
+      throw new ConfigurationException("the type of workflow \"" + id + "\" is empty");
+    }
+    record(type, checkId(id), inputJson, StartOptions.DEFAULT);
+  }
+
+  private static String checkId(String id) {
     int bytes = id.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
       throw new ConfigurationException(
-          "a workflow ID must have 1 to "
-              + MAX_ID_BYTES
-              + " bytes, but has "
-              + bytes
-              + ": \""
-              + id
-              + "\" of workflow type "
-              + type);
+          "a workflow ID must have 1 to " + MAX_ID_BYTES + " bytes, but has " + bytes);
     }
-    record(type, id, inputJson, StartOptions.DEFAULT);
+    return id;
+  }
+
+  /**
+   * Sends a signal, with its value given as JSON, after the workflow's earlier rows. If the workflow
+   * does not exist yet, the signal waits up to ten minutes for it. To deduplicate a webhook, pass
+   * its ID through {@link #with}.
+   */
+  public final void signal(String id, String signal, String json) {
+    record("", checkId(id), "", StartOptions.DEFAULT.withSignalJson(signal, json));
+  }
+
+  /** Signals a workflow by a reference to a handler with no parameters. */
+  public final <W> void signal(
+      Entry.NoneVoid<W> signal, String id) {
+    signalBy(signal, id);
+  }
+
+  /** Signals a workflow by a reference to a handler with one parameter. */
+  public final <W, A extends @Nullable Object> void signal(
+      Entry.OneVoid<W, A> signal, String id, A argument) {
+    signalBy(signal, id, argument);
+  }
+
+  /** Signals a workflow by a reference to a handler with two parameters. */
+  public final <W, A extends @Nullable Object, B extends @Nullable Object> void signal(
+      Entry.TwoVoid<W, A, B> signal, String id, A first, B second) {
+    signalBy(signal, id, first, second);
+  }
+
+  /** Signals a workflow by a reference to a handler with three parameters. */
+  public final <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void signal(
+      Entry.ThreeVoid<W, A, B, C> signal, String id, A first, B second, C third) {
+    signalBy(signal, id, first, second, third);
+  }
+
+  private void signalBy(Serializable method, String id, @Nullable Object... arguments) {
+    AnnotatedClasses.PlainHandler handler = Providers.annotated().handler(method, "SIGNAL");
+    signal(id, handler.name(), handler.encodeArguments(id, arguments));
   }
 
   /** Starts a run of the newest version of a workflow type. */
@@ -154,7 +195,7 @@ public abstract class WorkflowStarts {
   }
 
   private void startBy(Serializable entry, String id, @Nullable Object... input) {
-    AnnotatedClasses.PlainStart start = Classes.INSTANCE.plain(entry, input);
+    AnnotatedClasses.PlainStart start = Providers.annotated().plain(entry, input);
     start(start.type().name(), id, json(id, start.type(), start.input()));
   }
 
@@ -163,15 +204,5 @@ public abstract class WorkflowStarts {
         Payloads.ofRequests()
             .rejectingLoss()
             .encode("the input of workflow \"" + id + "\"", type.inputType(), input));
-  }
-
-  /** Lazily loads the service that resolves references to entry methods. */
-  private static final class Classes {
-    static final AnnotatedClasses INSTANCE =
-        ServiceLoader.load(AnnotatedClasses.class, AnnotatedClasses.class.getClassLoader())
-            .findFirst()
-            .or(() -> ServiceLoader.load(AnnotatedClasses.class).findFirst())
-            .orElseThrow(() ->
-                new ConfigurationException("keep the META-INF/services files when shading jars"));
   }
 }

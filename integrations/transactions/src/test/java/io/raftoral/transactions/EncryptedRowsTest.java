@@ -1,9 +1,12 @@
 package io.raftoral.transactions;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.AesGcm;
+import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
@@ -80,5 +83,35 @@ class EncryptedRowsTest {
     assertThat(
             database.number("SELECT count(*) FROM raftoral_steps WHERE outcome LIKE 'encrypted(%'"))
         .isEqualTo(1);
+  }
+
+  @Test
+  void withoutTheNodesCodecAStepIsEncryptedAndTheDispatcherDoesNotStart() {
+    Database database = new Database(H2OnceTest.database("plain-" + directory.getFileName()));
+    Transactions plain = Transactions.of(database.source());
+    plain.createTables();
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "secret",
+            1,
+            String.class,
+            String.class,
+            (context, name) ->
+                context
+                    .sideEffect("step", String.class, _ -> plain.once(String.class, _ -> name))
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call());
+    VirtualCluster.of(1)
+        .register(type)
+        .valueCodec(CODEC)
+        .run(cluster -> {
+          assertThat(cluster.start(type, "s", "Ada").result()).isEqualTo("Ada");
+          assertThatThrownBy(() -> plain.dispatch(cluster.client()))
+              .isInstanceOf(ConfigurationException.class)
+              .hasMessageContaining("withValueCodec");
+        });
+    assertThat(
+            database.number("SELECT count(*) FROM raftoral_steps WHERE outcome LIKE 'encrypted(%'"))
+        .isOne();
   }
 }

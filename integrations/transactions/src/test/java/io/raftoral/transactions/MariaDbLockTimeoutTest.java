@@ -5,31 +5,30 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.StartOptions;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
+import io.raftoral.workflow.WorkflowType;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mariadb.jdbc.MariaDbDataSource;
 
 /** A body that catches a lock timeout commits completely or not at all. */
 @Tag("long")
-@Isolated
 class MariaDbLockTimeoutTest {
   /** Pays before and after a statement that times out. */
   private static TransactionBody<Integer, SQLException> catching(String blocked) {
@@ -224,7 +223,6 @@ class MariaDbLockTimeoutTest {
       database.execute(
           "CREATE TABLE payments (cents int)",
           "CREATE TABLE notes (cents int) ENGINE = Aria",
-          "CREATE PROCEDURE reset_notes() TRUNCATE notes",
           "CREATE TABLE accounts (id int PRIMARY KEY, cents int)",
           "INSERT INTO accounts VALUES (1, 0), (2, 0)");
       holder.setAutoCommit(false);
@@ -267,7 +265,6 @@ class MariaDbLockTimeoutTest {
               "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE",
               "INSERT INTO notes VALUES (1)",
               "TRUNCATE notes",
-              "CALL reset_notes()",
               "/* reset */ CREATE OR REPLACE TABLE copies (cents int)",
               "CREATE OR REPLACE TEMPORARY TABLE scratch (cents int)")) {
         database.execute("DELETE FROM payments");
@@ -296,28 +293,39 @@ class MariaDbLockTimeoutTest {
   }
 
   @Test
-  void aRollbackThatNoCallOfTheBodyRevealsIsLogged() throws SQLException {
-    PrintStream original = System.err;
-    ByteArrayOutputStream log = new ByteArrayOutputStream();
+  void aRollbackThatNoCallOfTheBodyRevealsCommitsNothingAndIsNotRetried() {
     try (DatabaseServer server = DatabaseServer.mariaDb();
         HikariDataSource pool = Pools.of(server, 2)) {
-      new Database(pool).execute("CREATE TABLE t (n int)", "CREATE PROCEDURE undo_all() ROLLBACK");
-      Transactions transactions = Transactions.of(pool);
-      System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
-
-      for (String last : List.of("SELECT 1", "TRUNCATE t", "CALL undo_all()")) {
-        transactions.inTransaction(connection -> {
-          Database.update(connection, "INSERT INTO t VALUES (1)");
-          try (Statement statement = connection.createStatement()) {
-            return statement.execute(last);
-          }
-        });
-        assertThat(log.toString(StandardCharsets.UTF_8).contains("before its body returned"))
-            .as(last)
-            .isEqualTo(last.startsWith("CALL"));
-      }
-    } finally {
-      System.setErr(original);
+      Database database = new Database(pool);
+      database.execute("CREATE TABLE t (n int)", "CREATE PROCEDURE undo_all() ROLLBACK");
+      AtomicInteger attempts = new AtomicInteger();
+      TransactionBody<Integer, RuntimeException> body =
+          connection -> {
+            Database.update(connection, "INSERT INTO t VALUES (1)");
+            Database.update(connection, "CALL undo_all()");
+            Database.update(connection, "INSERT INTO t VALUES (2)");
+            return attempts.incrementAndGet();
+          };
+      WorkflowType<String, Integer> type =
+          WorkflowType.of(
+              "half",
+              1,
+              String.class,
+              Integer.class,
+              (context, _) ->
+                  context
+                      .sideEffect(
+                          "write", Integer.class, _ -> Transactions.of(pool).inTransaction(body))
+                      .withTimeout(Duration.ofMinutes(1))
+                      .call());
+      VirtualCluster.of(1)
+          .register(type)
+          .effectsMayBlock()
+          .run(cluster ->
+              assertThatThrownBy(cluster.start(type, "h", "")::result)
+                  .hasMessageContaining("OutcomeUnknownException"));
+      assertThat(attempts).hasValue(1);
+      assertThat(database.number("SELECT count(*) FROM t")).isZero();
     }
   }
 }

@@ -93,7 +93,7 @@ abstract class RestoreContract {
     failingBookings.set(0);
     database = new Database(source());
     for (String table :
-        List.of("raftoral_steps", "raftoral_starts", "raftoral_sent_starts", "ledger")) {
+        List.of("raftoral_steps", "raftoral_starts", "raftoral_signals", "raftoral_sent_starts", "ledger")) {
       database.execute("DROP TABLE IF EXISTS " + table);
     }
     database.execute("CREATE TABLE ledger (cents int)");
@@ -295,6 +295,35 @@ abstract class RestoreContract {
     assertThat(((ProtocolRecovery) client.recovery()).pendingMessages("w")).hasSize(1);
   }
 
+  private void dispatchSignal(String id, int cents) {
+    transactions.inTransaction(_ -> {
+      transactions.signal(id, "book", String.valueOf(cents));
+      return id;
+    });
+    drainOutbox();
+  }
+
+  @Test
+  void lostPlainSignalsAreResentOnceAndInOrder() {
+    open("w");
+    dispatchSignal("w", 1);
+    until(() -> "1".equals(client.describe("w").variables().get("balance")));
+    backUp();
+    dispatchSignal("w", 2);
+    open("lost");
+    dispatchSignal("lost", 5);
+    restore();
+    dispatchSignal("w", 3);
+
+    transactions.reconcile(client);
+    RecoveryReport report = transactions.reconcile(client);
+
+    assertThat(((ProtocolRecovery) client.recovery()).pendingMessages("w"))
+        .map(message -> message.getValue())
+        .containsExactly("2", "3");
+    assertThat(report.lostStarts()).containsOnlyKeys("lost");
+  }
+
   private void enqueueDeposits(int first, int last) {
     for (int cents = first; cents <= last; cents++) {
       StartOptions deposit = StartOptions.DEFAULT.withSignal("book", cents);
@@ -486,6 +515,7 @@ abstract class RestoreContract {
     StartDispatcher dispatcher = transactions.dispatch(client);
     try (dispatcher) {
       until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0);
+      until(() -> database.number("SELECT count(*) FROM raftoral_signals") == 0);
     }
   }
 

@@ -99,6 +99,7 @@ abstract class SharedTablesContract {
     createOldTables();
     migrate("-2");
     migrate("-4");
+    migrate("-5");
   }
 
   private void createOldTables() throws IOException {
@@ -107,7 +108,10 @@ abstract class SharedTablesContract {
   }
 
   private void dropTables() {
-    database.execute("DROP TABLE IF EXISTS raftoral_steps", "DROP TABLE IF EXISTS raftoral_starts");
+    database.execute(
+        "DROP TABLE IF EXISTS raftoral_steps",
+        "DROP TABLE IF EXISTS raftoral_starts",
+        "DROP TABLE IF EXISTS raftoral_signals");
   }
 
   private void migrate(String suffix) throws IOException {
@@ -191,7 +195,7 @@ abstract class SharedTablesContract {
     database.execute("UPDATE raftoral_starts SET due_ms = 1");
     try (Connection connection = source().getConnection()) {
       StartOutbox.Filter ownRows = StartOutbox.visible(new ClusterIdentity("shop", "1f"));
-      assertThat(StartTable.neglectedClusters(connection, ownRows, Duration.ofMinutes(10)))
+      assertThat(StartTable.neglectedClusters(connection, ownRows, 2))
           .containsExactly(new ClusterIdentity("shpo", ""));
     }
   }
@@ -225,15 +229,16 @@ abstract class SharedTablesContract {
     Transactions transactions = Transactions.of(source());
     startAsOldRelease("unmigrated");
     assertThatThrownBy(() -> transactions.dispatch(shop))
-        .hasMessageContaining("run migration 2 and migration 4 as");
+        .hasMessageContaining("run migration 2 and migration 4 and migration 5 as");
     migrate("-2");
     assertThatThrownBy(() -> transactions.dispatch(shop))
-        .hasMessageContaining("run migration 4 as");
+        .hasMessageContaining("run migration 4 and migration 5 as");
     assertThatThrownBy(() ->
             transactions.<Integer, RuntimeException>step(
                 OnceContract.effect("shop-1f/early/1/1", true), Integer.class, _ -> 0))
-        .hasMessageContaining("run the migrations 1, 2 and 4");
+        .hasMessageContaining("run the migrations 1, 2, 4 and 5");
     migrate("-4");
+    migrate("-5");
     try (StartDispatcher _ = transactions.dispatch(shop)) {
       awaitRows(0);
     }

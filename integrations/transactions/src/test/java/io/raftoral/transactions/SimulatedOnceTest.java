@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.junit.Disaster;
 import io.raftoral.simulation.junit.EffectMoment;
+import io.raftoral.simulation.junit.SimulatedCall;
 import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -57,8 +61,7 @@ class SimulatedOnceTest {
     transactions.createTables();
     database.execute(
         "DROP TABLE IF EXISTS payments",
-        "CREATE TABLE payments (order_id varchar(100), cents int)",
-        "DELETE FROM raftoral_steps");
+        "CREATE TABLE payments (order_id varchar(100), cents int)");
   }
 
   private Receipt book(Order order) {
@@ -76,8 +79,6 @@ class SimulatedOnceTest {
   private void assertBothPaymentsCommittedOnce() {
     assertThat(database.number("SELECT count(*) FROM payments")).isEqualTo(2);
     assertThat(database.number("SELECT sum(cents) FROM payments")).isEqualTo(14);
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE outcome IS NOT NULL"))
-        .isEqualTo(2);
   }
 
   @ParameterizedTest
@@ -95,6 +96,55 @@ class SimulatedOnceTest {
     cluster.killLeader(moment, "book");
     assertThat(cluster.start(checkout, "o-1", new Order("o-1", 7)).result()).isEqualTo(14);
     assertBothPaymentsCommittedOnce();
+  }
+
+  @Test
+  void clustersWithTheSameOperationKeysDoNotShareSteps() {
+    List<String> keys = new ArrayList<>();
+    WorkflowType<String, String> pay =
+        WorkflowType.of(
+            "pay",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context
+                    .sideEffect(
+                        "book",
+                        String.class,
+                        effect -> {
+                          keys.add(effect.operationKey());
+                          SimulatedCall.taking(Duration.ofMillis(1))
+                              .run(() ->
+                                  transactions.once(connection ->
+                                      Database.update(
+                                          connection, "INSERT INTO payments VALUES ('p', 7)")));
+                          return "";
+                        })
+                    .withTimeout(Duration.ofMinutes(1))
+                    .call());
+    for (int test = 0; test < 2; test++) {
+      VirtualCluster.of(1).register(pay).run(other -> other.start(pay, "p", "").result());
+    }
+    assertThat(keys).hasSize(2).containsOnly(keys.getFirst());
+    assertBothPaymentsCommittedOnce();
+  }
+
+  @Test
+  void theSimulatorDispatchesTheOutboxInVirtualTime() {
+    transactions.inTransaction(_ -> {
+      transactions.start(checkout, "o-1", new Order("o-1", 7));
+      transactions.signal("nobody", "word", "1");
+      return true;
+    });
+    try (StartDispatcher dispatcher = transactions.dispatch(cluster.client())) {
+      cluster.advance(Duration.ofMinutes(5));
+      assertThat(dispatcher.counts().waiting()).isOne();
+      cluster.advance(Duration.ofDays(365));
+      assertBothPaymentsCommittedOnce();
+      assertThat(transactions.failedStarts()).map(FailedStart::workflowId).containsOnly("nobody");
+      assertThat(transactions.discardFailedStarts("nobody")).isOne();
+    }
   }
 
   @Test

@@ -27,6 +27,8 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.internal.access.AccessRole;
 import io.raftoral.workflow.internal.access.Caller;
 import io.raftoral.workflow.internal.access.Permission;
@@ -40,6 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -76,6 +79,26 @@ abstract class StartsContract {
   public static class Checkout {
     public String run(Order order) {
       return order.id() + " " + order.cents() + " " + Workflow.headers();
+    }
+  }
+
+  /** A workflow class, for signals by method reference. */
+  @DistributedWorkflow
+  public static class Account {
+    private int balance;
+
+    public void run(String owner) {
+      Workflow.await(() -> balance < 0);
+    }
+
+    @Signal
+    public void deposit(int cents) {
+      balance += cents;
+    }
+
+    @Query
+    public int balance() {
+      return balance;
     }
   }
 
@@ -154,6 +177,7 @@ abstract class StartsContract {
             .dataDir(directory)
             .electionTimeout(Duration.ofMillis(100))
             .register(Checkout.class)
+            .register(Account.class)
             .register(DOUBLE)
             .register(COLLECT)
             .register(AWAITS_SIGNAL)
@@ -176,6 +200,7 @@ abstract class StartsContract {
     database.execute(
         "DELETE FROM raftoral_steps",
         "DELETE FROM raftoral_starts",
+        "DELETE FROM raftoral_signals",
         "DROP TABLE IF EXISTS orders",
         "CREATE TABLE orders (id varchar(100))");
   }
@@ -195,7 +220,10 @@ abstract class StartsContract {
   private void awaitAllSent() {
     await()
         .atMost(Duration.ofSeconds(60))
-        .until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0);
+        .until(() ->
+            database.number(
+                    "SELECT (SELECT count(*) FROM raftoral_starts) + count(*) FROM raftoral_signals")
+                == 0);
   }
 
   @Test
@@ -255,12 +283,13 @@ abstract class StartsContract {
   @Test
   void aPermanentlyRejectedStartStaysVisibleUntilItIsRetried() {
     client.start(DOUBLE, "taken", 3).result();
+    // Without a dispatcher, the writer knows no node that could refuse the start.
+    transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
+      transactions.start(DOUBLE, "taken", 4);
+      transactions.start(DOUBLE, "free", 4);
+      return null;
+    });
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
-      transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> {
-        transactions.start(DOUBLE, "taken", 4);
-        transactions.start(DOUBLE, "free", 4);
-        return null;
-      });
       MeterRegistry registry = new SimpleMeterRegistry();
       new StartMetrics(dispatcher).bindTo(registry);
       await().until(() -> registry.get("raftoral.transactions.starts.failed").gauge().value() == 1);
@@ -548,18 +577,184 @@ abstract class StartsContract {
     assertThat(dispatchAndCollect("ordered")).isEqualTo(numbers.toString());
   }
 
-  @Test
-  void postponedSignalsOfAWorkflowAreRetriedTogether() {
-    enqueue("postponed", List.of(signal(1).withQueue("absent")));
-    database.execute("UPDATE raftoral_starts SET created_ms = created_ms - 100000");
-    enqueue("postponed", List.of(signal(2).withQueue("absent")));
+  private void commit(Runnable calls) {
+    transactions.inTransaction(_ -> {
+      calls.run();
+      return true;
+    });
+  }
 
+  @Test
+  void aPostponedRowHoldsTheLaterOnesOfItsWorkflowOnly() {
+    enqueue("postponed", List.of(signal(1).withQueue("late")));
     try (StartDispatcher _ = transactions.dispatch(client)) {
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 2);
+          .until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
+      enqueue("postponed", List.of(signal(2)));
+      commit(() -> transactions.signal("postponed", "number", "3"));
+      commit(() -> transactions.start(DOUBLE, "unrelated", 1));
+      assertThat(client.handle("unrelated", Integer.class).result()).isEqualTo(2);
+      assertThat(ids("postponed")).isEmpty();
+      client.queues().declare("late", QueueLimits.atMost(1));
     }
-    assertThat(database.number("SELECT count(DISTINCT due_ms) FROM raftoral_starts")).isOne();
+    assertThat(dispatchAndCollect("postponed")).isEqualTo("[1, 2, 3]");
+  }
+
+  @Test
+  void aRowThatAnotherDispatcherHoldsIsNotOvertaken() throws SQLException {
+    enqueue("held", List.of(signal(1)));
+    try (Connection other = source().getConnection()) {
+      other.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+      other.setAutoCommit(false);
+      assertThat(StartTable.due(other, StartOutbox.Filter.ALL, 20, Long.MAX_VALUE)).hasSize(1);
+      enqueue("held", List.of(signal(2)));
+      commit(() -> transactions.signal("held", "number", "3"));
+      try (StartDispatcher _ = transactions.dispatch(client)) {
+        commit(() -> transactions.start(DOUBLE, "after-held", 1));
+        assertThat(client.handle("after-held", Integer.class).result()).isEqualTo(2);
+      }
+      assertThat(ids("held")).isEmpty();
+      other.rollback();
+    }
+    assertThat(dispatchAndCollect("held")).isEqualTo("[1, 2, 3]");
+  }
+
+  @Test
+  void competingDispatchersKeepEachWorkflowsOrderWhateverTheWritersClocks() {
+    List<String> workflows = List.of("race-a", "race-b", "race-c");
+    List<Integer> numbers = IntStream.range(0, 50).boxed().toList();
+    Random random = new Random(1);
+    for (int number : numbers) {
+      for (String id : workflows) {
+        if (number == 0 || random.nextBoolean()) {
+          enqueue(id, List.of(signal(number)));
+        } else {
+          commit(() -> transactions.signal(id, "number", String.valueOf(number)));
+        }
+      }
+    }
+    database.execute("UPDATE raftoral_signals SET created_ms = created_ms - 60000, due_ms = 1");
+    try (StartDispatcher _ = Transactions.of(source()).dispatch(client);
+        StartDispatcher _ = Transactions.of(source()).dispatch(client)) {
+      assertThat(workflows).map(this::dispatchAndCollect).containsOnly(numbers.toString());
+    }
+  }
+
+  @Test
+  void aRowThatHasFailedHoldsNoLaterOneAndCanBeDiscarded() {
+    client.start(COLLECT, "failed-row", "");
+    commit(() -> transactions.start(COLLECT, "failed-row", "another input"));
+    commit(() -> transactions.signal("failed-row", "number", "1"));
+    commit(() -> transactions.signal("failed-row", "number", "-1"));
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      assertThat(client.handle("failed-row", String.class).result()).isEqualTo("[1]");
+      commit(() -> transactions.signal("failed-row", "number", "2"));
+      await().atMost(Duration.ofMinutes(1)).until(() -> transactions.failedStarts().size() == 2);
+    }
+    assertThat(transactions.failedStarts())
+        .map(FailedStart::workflowType)
+        .containsExactlyInAnyOrder("collect", "");
+    assertThat(transactions.discardFailedStarts("failed-row")).isEqualTo(2);
+    assertThat(transactions.failedStarts()).isEmpty();
+  }
+
+  @Test
+  void aSignalIsSentIfItsTransactionCommitsAndOncePerRequestId() {
+    var account = client.start(Account::run, "account", "ann");
+    WorkflowStarts webhook = transactions.with(StartOptions.DEFAULT.withRequestId("event-1"));
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      assertThatThrownBy(() ->
+              commit(() -> {
+                transactions.signal(Account::deposit, "account", 100);
+                throw new IllegalArgumentException("rolled back");
+              }))
+          .hasMessage("rolled back");
+      for (int delivery = 1; delivery <= 10; delivery++) {
+        commit(() -> webhook.signal(Account::deposit, "account", 10));
+        commit(() -> transactions.signal(Account::deposit, "account", 1));
+        assertThat(account.query(Account::balance)).isEqualTo(10 + delivery);
+      }
+    }
+    assertThat(database.number("SELECT count(*) FROM raftoral_starts")).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSignalWaitsForTheStartThatFollowsIt(boolean throughOutbox) {
+    String id = "early-" + throughOutbox;
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      commit(() -> transactions.signal(id, "number", "1"));
+      commit(() -> transactions.signal(id, "number", "2"));
+      if (throughOutbox) {
+        commit(() -> transactions.start(COLLECT, id, ""));
+      } else {
+        client.start(COLLECT, id, "");
+      }
+    }
+    assertThat(dispatchAndCollect(id)).isEqualTo("[1, 2]");
+  }
+
+  @Test
+  void aRequestAfterTheCommitFindsTheWorkflowOnEveryInstance() {
+    Transactions otherInstance = Transactions.of(source());
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      for (int i = 0; i < 20; i++) {
+        String id = "immediate-" + i;
+        Transactions writer = i % 2 == 0 ? transactions : otherInstance;
+        writer.inTransaction(_ -> {
+          writer.start(Account::run, id, "ann");
+          return true;
+        });
+        assertThat(client.find(Account.class, id).query(Account::balance)).isZero();
+      }
+      assertThatThrownBy(() -> client.describe("never-started"))
+          .isInstanceOfSatisfying(
+              RefusedException.class,
+              e -> assertThat(e.code()).isEqualTo(RefusedException.Code.UNKNOWN_WORKFLOW));
+    }
+  }
+
+  @Test
+  void aRequestIsRetryableWhileItsWorkflowsStartCannotBeSent() {
+    try (RaftoralClient impatient =
+            RaftoralClient.connect(
+                ClientOptions.of(List.of(node.address())).withTimeout(Duration.ofMillis(300)));
+        StartDispatcher _ = transactions.dispatch(impatient)) {
+      enqueue("unsendable", List.of(StartOptions.DEFAULT.withQueue("absent")));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> impatient.describe("unsendable"))
+                  .hasMessageContaining("still in the outbox")
+                  .matches(e -> e instanceof RefusedException refused && refused.retryable()));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aUsedIdIsRefusedInTheTransactionUnlessTheStartIsIdentical(boolean isPending) {
+    String id = "used-" + isPending;
+    commit(() -> transactions.start(Checkout::run, id, new Order(id, 5)));
+    try (StartDispatcher _ = isPending ? null : transactions.dispatch(client)) {
+      if (!isPending) {
+        awaitAllSent();
+      }
+      for (Runnable start :
+          List.<Runnable>of(
+              () -> transactions.start(Checkout::run, id, new Order(id, 6)),
+              () -> transactions.start(DOUBLE, id, 5))) {
+        assertThatThrownBy(() -> commit(start))
+            .isInstanceOfSatisfying(
+                RefusedException.class,
+                e -> assertThat(e.code()).isEqualTo(RefusedException.Code.ID_IN_USE));
+      }
+      commit(() -> transactions.start("Checkout", id, "{\"cents\": 5, \"id\": \"" + id + "\"}"));
+    }
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      awaitAllSent();
+    }
+    assertThat(client.handle(id, String.class).result()).isEqualTo(id + " 5 {}");
   }
 
   @Test
@@ -605,7 +800,7 @@ abstract class StartsContract {
     enqueue(id, List.of(signal(1).withRequestId("payment-1"), signal(2)));
     for (StartTable.Row row :
         transactions.inTransaction(
-            connection -> StartTable.due(connection, StartOutbox.Filter.ALL, 20))) {
+            connection -> StartTable.due(connection, StartOutbox.Filter.ALL, 20, Long.MAX_VALUE))) {
       Options070 stored =
           (Options070)
               Objects.requireNonNull(

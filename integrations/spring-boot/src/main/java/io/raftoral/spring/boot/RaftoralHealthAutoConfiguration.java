@@ -1,6 +1,7 @@
 package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.RaftoralNode;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -30,8 +31,9 @@ public final class RaftoralHealthAutoConfiguration {
   @Bean
   @ConditionalOnBean(RaftoralNode.class)
   @ConditionalOnMissingBean(name = "raftoralHealthIndicator")
-  RaftoralHealthIndicator raftoralHealthIndicator(RaftoralNode node) {
-    return new RaftoralHealthIndicator(node);
+  RaftoralHealthIndicator raftoralHealthIndicator(
+      RaftoralNode node, ObjectProvider<HealthProblems> others) {
+    return new RaftoralHealthIndicator(node, others);
   }
 
   @Bean

@@ -20,10 +20,12 @@ final class RaftoralHealthIndicator extends AbstractHealthIndicator {
   private static final Status DEGRADED = new Status("DEGRADED");
 
   private final RaftoralNode node;
+  private final Iterable<HealthProblems> others;
 
-  RaftoralHealthIndicator(RaftoralNode node) {
+  RaftoralHealthIndicator(RaftoralNode node, Iterable<HealthProblems> others) {
     super("Raftoral health check failed");
     this.node = node;
+    this.others = others;
   }
 
   @Override
@@ -31,14 +33,14 @@ final class RaftoralHealthIndicator extends AbstractHealthIndicator {
     NodeHealth health = node.health();
     String failure = health.failure();
     String leader = health.leader();
-    builder.status(
-        !health.available() ? Status.DOWN : health.problems().isEmpty() ? Status.UP : DEGRADED);
+    Map<String, String> problems = new TreeMap<>();
+    health.problems().forEach(problem -> problems.put(problem.kind(), problem.message()));
+    others.forEach(each -> problems.putAll(each.problems()));
+    builder.status(!health.available() ? Status.DOWN : problems.isEmpty() ? Status.UP : DEGRADED);
     if (failure != null) {
       builder.withDetail("failure", failure);
     }
-    if (!health.problems().isEmpty()) {
-      Map<String, String> problems = new TreeMap<>();
-      health.problems().forEach(problem -> problems.put(problem.kind(), problem.message()));
+    if (!problems.isEmpty()) {
       builder.withDetail("problems", problems);
     }
     builder

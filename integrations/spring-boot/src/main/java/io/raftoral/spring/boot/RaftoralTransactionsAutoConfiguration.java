@@ -9,6 +9,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ValueCodec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,7 @@ public final class RaftoralTransactionsAutoConfiguration {
       DataSource database,
       PlatformTransactionManager manager,
       TransactionsProperties properties,
+      ObjectProvider<RaftoralProperties> node,
       ObjectProvider<ValueCodec> codec,
       Environment environment) {
     Transactions plain =
@@ -62,6 +64,9 @@ public final class RaftoralTransactionsAutoConfiguration {
                 SpringTransactionScope.target(database),
                 new SpringTransactionScope(manager, database))
             .withIsolation(properties.isolation().value());
+    if (node.getIfAvailable() instanceof RaftoralProperties settings) {
+      plain = plain.withMaxPayloadBytes(Math.toIntExact(settings.limits().payload().toBytes()));
+    }
     // Set the cluster name now: the application may write workflow starts to the outbox before the
     // dispatcher has learned that name from the cluster.
     String cluster = clusterName(environment);
@@ -149,7 +154,7 @@ public final class RaftoralTransactionsAutoConfiguration {
   /**
    * Starts the outbox dispatchers after the node has started, and stops them before the node stops.
    */
-  static final class Starts implements SmartLifecycle {
+  static final class Starts implements SmartLifecycle, HealthProblems {
     private final List<Transactions> databases;
     private final @Nullable Transactions primary;
     private final String cluster;
@@ -207,6 +212,18 @@ public final class RaftoralTransactionsAutoConfiguration {
     public synchronized void stop() {
       dispatchers.forEach(StartDispatcher::close);
       dispatchers.clear();
+    }
+
+    @Override
+    public synchronized Map<String, String> problems() {
+      long failed = dispatchers.stream().mapToLong(each -> each.counts().failed()).sum();
+      return failed == 0
+          ? Map.of()
+          : Map.of(
+              "failed-starts",
+              "the cluster has rejected "
+                  + failed
+                  + " of the outbox's starts and signals; Transactions.failedStarts() has the reasons");
     }
 
     @Override

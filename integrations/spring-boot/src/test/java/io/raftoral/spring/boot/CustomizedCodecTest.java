@@ -5,34 +5,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
-import java.time.Duration;
 import javax.sql.DataSource;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** A customizer sets the value codec after the other beans have been created. */
-@Isolated
-@ExtendWith(OutputCaptureExtension.class)
 class CustomizedCodecTest {
-  @Test
-  void theClientDecryptsAndUnencryptedTablesAreReported(
-      @TempDir Path directory, CapturedOutput log) {
-    var echo = WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
-    var codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32]));
-    DataSource database = new DriverManagerDataSource("jdbc:h2:mem:customized;DB_CLOSE_DELAY=-1");
-    new ApplicationContextRunner()
+  private static final WorkflowType<String, String> ECHO =
+      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
+  private static final ValueCodec CODEC =
+      AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32]));
+
+  @TempDir private Path directory;
+
+  private ApplicationContextRunner application() {
+    return new ApplicationContextRunner()
         .withConfiguration(
             AutoConfigurations.of(
                 SslAutoConfiguration.class,
@@ -44,15 +39,26 @@ class CustomizedCodecTest {
             "raftoral.peers.n1=127.0.0.1:0",
             "raftoral.data-dir=" + directory,
             "raftoral.transactions.create-tables=true")
+        .withBean(NodeBuilderCustomizer.class, () -> node -> node.register(ECHO).valueCodec(CODEC));
+  }
+
+  @Test
+  void theClientDecrypts() {
+    application()
+        .run(context ->
+            assertThat(context.getBean(RaftoralClient.class).start(ECHO, "e", "x").result())
+                .isEqualTo("x"));
+  }
+
+  @Test
+  void startupFailsIfTheTablesWouldBeUnencrypted() {
+    DataSource database = new DriverManagerDataSource("jdbc:h2:mem:customized;DB_CLOSE_DELAY=-1");
+    application()
         .withBean(DataSource.class, () -> database)
         .withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(database))
-        .withBean(NodeBuilderCustomizer.class, () -> node -> node.register(echo).valueCodec(codec))
-        .run(context -> {
-          assertThat(context.getBean(RaftoralClient.class).start(echo, "e", "x").result())
-              .isEqualTo("x");
-          Awaitility.await()
-              .atMost(Duration.ofMinutes(1))
-              .until(() -> log.getAll().contains("unencrypted in the database"));
-        });
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("declare the ValueCodec as a bean"));
   }
 }

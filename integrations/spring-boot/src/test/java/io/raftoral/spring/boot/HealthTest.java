@@ -175,7 +175,8 @@ class HealthTest {
   }
 
   private static Health healthWith(NodeProblem.Severity severity) {
-    return Objects.requireNonNull(new RaftoralHealthIndicator(nodeWith("kind", severity)).health());
+    return Objects.requireNonNull(
+        new RaftoralHealthIndicator(nodeWith("kind", severity), List.of()).health());
   }
 
   @Test

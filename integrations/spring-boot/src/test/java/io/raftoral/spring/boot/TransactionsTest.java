@@ -13,6 +13,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowFailedException;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.springframework.transaction.support.TransactionTemplate;
     classes = BooksService.class,
     properties = {
       "raftoral.cluster=books",
+      "raftoral.limits.payload=2KB",
       "spring.datasource.url=jdbc:h2:mem:books",
       "spring.jpa.hibernate.ddl-auto=create",
       "raftoral.transactions.create-tables=true"
@@ -93,6 +95,27 @@ class TransactionsTest {
     assertThat(
             queryInt("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/unlucky/%'"))
         .isZero();
+  }
+
+  private void commit(Runnable calls) {
+    new TransactionTemplate(manager).executeWithoutResult(_ -> calls.run());
+  }
+
+  @Test
+  void theNodesPayloadLimitApplies() {
+    assertThatThrownBy(() -> commit(() -> transactions.start(Refund::run, "big", "x".repeat(3000))))
+        .hasMessageContaining("the limit is 2048");
+  }
+
+  @Test
+  void aRejectedRowDegradesTheHealthUntilItIsDiscarded(@Autowired RaftoralHealthIndicator health) {
+    client.start(Refund::run, "ended", "ended").result();
+    commit(() -> transactions.signal("ended", "late", "null"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> String.valueOf(health.health()).contains("failed-starts"));
+    assertThat(health.health().getStatus().getCode()).isEqualTo("DEGRADED");
+    assertThat(transactions.discardFailedStarts("ended")).isOne();
   }
 
   @Test

@@ -148,6 +148,7 @@ final class Session {
   private final OperatorWaits operatorWaits;
   private final SimulatedWorkers workers;
   private final ExternalCalls externalCalls;
+  private final BackgroundJobs jobs;
 
   // Null without a fault plan.
 
@@ -205,6 +206,7 @@ final class Session {
     setup = new Setup(settings, knobs.electionTimeoutMs(), envelopes);
     cluster = new SimCluster(world, plan, Trace.recent(), marks, setup);
     control = new ClusterControl(cluster);
+    jobs = new BackgroundJobs(externalCalls.clusterId(), control);
     userErrors = new UserErrors(control, settings.types);
     operatorWaits = new OperatorWaits(control, envelopes);
     workers = new SimulatedWorkers(this, world, settings.threads, envelopes);
@@ -418,6 +420,17 @@ final class Session {
     return externalCalls;
   }
 
+  BackgroundJobs jobs() {
+    return jobs;
+  }
+
+  /** Lets the background jobs go before a request, as the outbox's committed rows must. */
+  void awaitJobs() {
+    if (!jobs.isIdle() && (callers.isCalledFromEffect() || !jobs.isRunning())) {
+      await("the outbox's dispatch", jobs::isIdle);
+    }
+  }
+
   ClusterControl control() {
     return control;
   }
@@ -615,7 +628,7 @@ final class Session {
       callers.await(Long.MAX_VALUE, stopCondition);
     } else {
       callers.enter(() -> {
-        while (!stopCondition.getAsBoolean()) {
+        for (jobs.runDue(); !stopCondition.getAsBoolean(); jobs.runDue()) {
           runEvent(until);
         }
       });
@@ -629,8 +642,9 @@ final class Session {
       callers.await(untilMs, stopCondition);
     } else {
       callers.enter(() -> {
-        while (!stopCondition.getAsBoolean()) {
-          step(Math.min(untilMs, Math.min(callers.untilMs(), externalCalls.nextDueMs())));
+        for (jobs.runDue(); !stopCondition.getAsBoolean(); jobs.runDue()) {
+          long nextMs = Math.min(externalCalls.nextDueMs(), jobs.nextDueMs());
+          step(Math.min(untilMs, Math.min(callers.untilMs(), nextMs)));
         }
       });
     }
@@ -736,6 +750,7 @@ final class Session {
     if (faults != null) {
       faults.setArmed(false);
     }
+    jobs.cancelAll();
     control.stopTimersAndEffects();
     awaitShadows();
     userErrors.reportDeferredDivergence();

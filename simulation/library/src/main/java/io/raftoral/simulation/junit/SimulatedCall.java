@@ -2,7 +2,7 @@ package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.ExternalCalls;
 import io.raftoral.simulation.workflow.SimRuntime;
-import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.internal.client.SimulationHost;
 import io.raftoral.workflow.internal.spi.Current;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -125,7 +125,11 @@ public final class SimulatedCall {
     if (!Current.EFFECT.isBound()) {
       return request::get;
     }
-    EffectContext effect = Current.EFFECT.get();
-    return () -> ScopedValue.where(Current.EFFECT, effect).call(request::get);
+    ScopedValue.Carrier effect = ScopedValue.where(Current.EFFECT, Current.EFFECT.get());
+    ScopedValue.Carrier bindings =
+        SimulationHost.CURRENT.isBound()
+            ? effect.where(SimulationHost.CURRENT, SimulationHost.CURRENT.get())
+            : effect;
+    return () -> bindings.call(request::get);
   }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -96,6 +97,7 @@ public final class SimulatedCluster extends VirtualCluster
     @Nullable ValueCodec valueCodec;
     @Nullable PayloadStore payloadStore;
     Runnable reset = () -> {};
+    final List<Function<VirtualCluster, ? extends AutoCloseable>> attachments = new ArrayList<>();
     boolean failOnInPlaceMutation;
     final ProcessTypes processTypes = new ProcessTypes();
     final Map<String, QueueLimits> queues = new LinkedHashMap<>();
@@ -260,6 +262,15 @@ public final class SimulatedCluster extends VirtualCluster
      */
     public Builder reset(Runnable action) {
       reset = action;
+      return this;
+    }
+
+    /**
+     * Connects a part of the application to each cluster that is opened, and closes it before the
+     * cluster. Example: {@code cluster -> transactions.dispatch(cluster.client())}.
+     */
+    public Builder attach(Function<VirtualCluster, ? extends AutoCloseable> part) {
+      attachments.add(part);
       return this;
     }
 

@@ -2,12 +2,16 @@ package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.workflow.SimWorker;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.internal.access.RequestKind;
 import io.raftoral.workflow.internal.client.Deadline;
+import io.raftoral.workflow.internal.client.ProtocolRelay;
 import io.raftoral.workflow.internal.client.Requester;
+import io.raftoral.workflow.internal.client.SimulationHost;
 import io.raftoral.workflow.internal.node.HostedRequestServer;
+import io.raftoral.workflow.internal.payload.ValueRelay;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Request.Replicas.Decision;
@@ -56,14 +60,18 @@ final class SimulatedRequester implements Requester {
   @Override
   @SuppressWarnings("ReferenceEquality") // one call's requests share the object
   public Answer ask(Request request, Deadline deadline) {
-    PlanExecution faults = cluster.session().faults();
+    Session session = cluster.session();
+    session.awaitJobs();
+    // A job would only repeat its request, while the test's next one overtook it.
+    boolean mayFailNow = mayFail && !session.jobs().isRunning();
+    PlanExecution faults = session.faults();
     if (request instanceof Request.Replicas) {
       diagnosisDeadline = deadline;
     }
     Answer response =
         faults == null || deadline == diagnosisDeadline
             ? exchange(request, deadline)
-            : faults.onRequest(request.plain(), mayFail, () -> exchange(request, deadline));
+            : faults.onRequest(request.plain(), mayFailNow, () -> exchange(request, deadline));
     if (response instanceof Answer.Refused refused) {
       throw refused.toException();
     }
@@ -80,6 +88,9 @@ final class SimulatedRequester implements Requester {
           isBounded(deadline) && !cluster.session().control().hasQuorum()
               ? new Answer.Refused(Answer.Refusal.UNAVAILABLE, "the cluster has no quorum")
               : read(request);
+      // An application's own client asks this before it uses the payload store.
+      case Request.PrepareUpload upload ->
+          ProtocolRelay.response(ValueRelay.UploadPolicy.unknown(upload.workflowId()));
       // Discovery works even if all nodes are down.
       case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
       default ->
@@ -265,6 +276,25 @@ final class SimulatedRequester implements Requester {
             ? new Answer.StillRunning()
             : new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " did not respond"));
     return response;
+  }
+
+  @Override
+  public void checkStart(Request.Start start) {
+    int leader = cluster.session().control().active();
+    try {
+      if (leader != 0) {
+        cluster.engine(leader).requests().checkStart(start);
+      }
+    } catch (RaftoralException refused) {
+      if (Answer.Refused.of(refused).refusal() == Answer.Refusal.ID_IN_USE) {
+        throw refused;
+      }
+    }
+  }
+
+  @Override
+  public SimulationHost simulation() {
+    return cluster.session().jobs();
   }
 
   @Override

@@ -33,8 +33,10 @@ import io.raftoral.workflow.internal.wire.SealedResults;
 import java.io.Serializable;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -82,6 +84,7 @@ public class VirtualCluster implements AutoCloseable {
   private final SimulatedCluster.Builder settings;
   private final Payloads payloads = Payloads.ofRequests();
   private @Nullable Session currentSession;
+  private final Deque<AutoCloseable> attached = new ArrayDeque<>();
 
   /** Outlives the sessions that {@link EveryStep} opens, but not the test. */
   private final List<String> allowedHandlerFailures = new ArrayList<>();
@@ -130,6 +133,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   private void open(int snapshotEntries, Session.@Nullable Planned planned) {
+    detach();
     settings.reset.run();
     deployedClasses.clear();
     currentSession = new Session(settings, snapshotEntries, envelopes(), planned);
@@ -139,7 +143,23 @@ public class VirtualCluster implements AutoCloseable {
     allowedHandlerFailures.forEach(currentSession.userErrors()::allowHandlerFailures);
     settings.workers.forEach(currentSession.workers()::supervise);
     settings.queues.forEach((name, limits) -> reliableClient().queues().declare(name, limits));
+    try {
+      settings.attachments.forEach(part -> attached.push(part.apply(this)));
+    } catch (RuntimeException | Error failed) {
+      detach();
+      throw failed;
+    }
     session().startFaults();
+  }
+
+  private void detach() {
+    if (!attached.isEmpty()) {
+      try (AutoCloseable _ = this::detach) {
+        attached.pop().close();
+      } catch (Exception failed) {
+        throw VirtualCluster.<RuntimeException>rethrow(failed);
+      }
+    }
   }
 
   void run(SimulatedCluster.Workload test) {
@@ -169,8 +189,9 @@ public class VirtualCluster implements AutoCloseable {
       }
       throw FaultReport.explain(failure, sites.replay(), timeline);
     } finally {
-      currentSession = null;
       unmute.run();
+      detach();
+      currentSession = null;
     }
     String missedFault = sites.missedFault();
     if (missedFault != null) {
@@ -208,6 +229,7 @@ public class VirtualCluster implements AutoCloseable {
    */
   @Override
   public void close() {
+    detach();
     Session closingSession = currentSession;
     currentSession = null;
     if (closingSession != null) {

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.RunnableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +39,7 @@ public final class ExternalCalls {
     public static final Disturbance NONE = new Disturbance(0, false, false, () -> {});
   }
 
+  private final String clusterId = UUID.randomUUID().toString();
   private final World world;
   private final LongSupplier clockMs;
   private final PriorityQueue<Call> inFlight =
@@ -56,6 +58,11 @@ public final class ExternalCalls {
   public ExternalCalls(World world, LongSupplier clockMs) {
     this.world = world;
     this.clockMs = clockMs;
+  }
+
+  /** Tells this cluster from all others in the services that outlive it, such as a database. */
+  public String clusterId() {
+    return clusterId;
   }
 
   /** Sets the function that decides, on the caller's thread, what happens to each call. */

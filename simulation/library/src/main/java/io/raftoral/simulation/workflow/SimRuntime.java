@@ -3,6 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.internal.client.SimulationHost;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -275,7 +276,11 @@ public final class SimRuntime implements EngineRuntime {
     if (stopping) {
       hold();
     }
-    ScopedValue.where(OF_EFFECT, this).run(body);
+    ScopedValue.Carrier bindings = ScopedValue.where(OF_EFFECT, this);
+    if (externalCalls != null) {
+      bindings = bindings.where(SimulationHost.CURRENT, externalCalls.clusterId());
+    }
+    bindings.run(body);
   }
 
   /** The runtime of the side effect that the calling thread runs, null if it runs none. */

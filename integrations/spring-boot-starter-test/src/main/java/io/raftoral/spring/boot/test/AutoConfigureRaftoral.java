@@ -15,25 +15,26 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>A test method may also declare a parameter of type {@link
  * io.raftoral.simulation.junit.SimulatedCluster}. It receives a three-node cluster that runs in
- * virtual time with the application's workflows and beans. See also {@link #injectBuilder}.
+ * virtual time with the application's workflows, beans, queues and schedules. During the test, the
+ * application's client and outbox use that cluster instead of the node. See also {@link #injectBuilder}.
  */
 @Documented
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
-@ExtendWith({SimulatedClusterParameter.class, RunReset.class})
+@ExtendWith({RunReset.class, SimulatedClusterParameter.class})
 public @interface AutoConfigureRaftoral {
   /**
-   * Whether all runs of the node are terminated and deleted before each test, so that tests can
+   * Whether all runs of the test node are terminated and deleted before each test, so that tests can
    * reuse workflow IDs. Schedules and queues stay.
    */
-  boolean resetRuns() default false;
+  boolean resetRuns() default true;
 
   /**
    * Whether a {@code SimulatedCluster} parameter gets the workflow and client interceptor beans, as
    * the node does.
    */
-  boolean simulateInterceptors() default false;
+  boolean simulateInterceptors() default true;
 
   /**
    * Whether a parameter of type {@code SimulatedCluster.Builder} receives the builder of the

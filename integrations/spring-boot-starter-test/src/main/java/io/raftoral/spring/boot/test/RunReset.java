@@ -4,6 +4,8 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.internal.client.ProtocolClient;
+import io.raftoral.workflow.internal.client.RequestRouter;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -23,8 +25,14 @@ final class RunReset implements BeforeEachCallback {
     if (options == null || !options.resetRuns()) {
       return;
     }
-    RaftoralClient client =
-        SpringExtension.getApplicationContext(context).getBean(RaftoralClient.class);
+    RaftoralClient ofNode =
+        TestNodeCustomizer.clientOfTestNode(SpringExtension.getApplicationContext(context));
+    RequestRouter node = ofNode == null ? null : RequestRouter.of(ofNode);
+    if (node == null || node.simulation() != null) {
+      return;
+    }
+    // The application's interceptors may need a caller, or count its calls.
+    RaftoralClient client = new ProtocolClient(node, TIMEOUT, List.of(), null);
     long startNanos = System.nanoTime();
     RefusedException refusal = null;
     // A run may start others until it ends, and is kept while its parent is open or its export is

@@ -6,10 +6,14 @@ import io.raftoral.spring.boot.TaskHandlers;
 import io.raftoral.spring.boot.Workflows;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.client.ProtocolClient;
 import java.util.Arrays;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
@@ -19,9 +23,11 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /**
  * Opens a simulated cluster for test methods that ask for one. A test shares it with its {@code
- * BeforeEach} and {@code AfterEach} methods. Several parameters of one method get a cluster each.
+ * BeforeEach} and {@code AfterEach} methods. Several parameters of one method get a cluster each,
+ * and the application uses the first.
  */
-final class SimulatedClusterParameter implements ParameterResolver, AfterEachCallback {
+final class SimulatedClusterParameter
+    implements ParameterResolver, BeforeEachCallback, AfterEachCallback {
   private static final ExtensionContext.Namespace NAMESPACE =
       ExtensionContext.Namespace.create(SimulatedClusterParameter.class);
   private static final int NODES = 3;
@@ -48,8 +54,11 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     ExtensionContext.Store store = context.getStore(NAMESPACE);
     // A constructor or a BeforeAll method has the class's store, which all of its tests can read.
     if (context.getTestMethod().isEmpty()) {
+      if (store.remove(parameter.getParameter()) instanceof SimulatedCluster ofEarlierInstance) {
+        ofEarlierInstance.close();
+      }
       SimulatedCluster cluster = open(context);
-      store.put(SimulatedCluster.class, cluster);
+      store.put(parameter.getParameter(), cluster);
       return cluster;
     }
     long ordinal =
@@ -65,6 +74,15 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     return cluster;
   }
 
+  /** Opens the test's cluster early, so that its {@code BeforeEach} methods reach it too. */
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    Class<?>[] parameters = context.getRequiredTestMethod().getParameterTypes();
+    if (Arrays.asList(parameters).contains(SimulatedCluster.class)) {
+      context.getStore(NAMESPACE).put(0L, open(context));
+    }
+  }
+
   private static SimulatedCluster open(ExtensionContext context) {
     return builder(context).build().open();
   }
@@ -73,7 +91,7 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     return builder(SpringExtension.getApplicationContext(context), context.getRequiredTestClass());
   }
 
-  /** Returns a builder with the workflows, task handlers, queues and store of a test's context. */
+  /** Returns a builder whose clusters become the cluster of a test's context. */
   static SimulatedCluster.Builder builder(ApplicationContext beans, Class<?> test) {
     WorkflowType<?, ?>[] types =
         beans.getBean(Workflows.class).types().toArray(WorkflowType<?, ?>[]::new);
@@ -82,7 +100,15 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     if (!handlers.isEmpty()) {
       builder.worker(handlers::registerOn);
     }
+    builder.attach(cluster -> SimulatedApplication.connect(beans, cluster));
     beans.getBeanProvider(PayloadStore.class).ifAvailable(builder::payloadStore);
+    if (TestNodeCustomizer.clientOfTestNode(beans) instanceof ProtocolClient client
+        && client.envelopes().codec() instanceof ValueCodec codec) {
+      builder.valueCodec(codec);
+    }
+    if (beans.getBeanNamesForType(DataSource.class).length > 0) {
+      builder.effectsMayBlock();
+    }
     beans
         .getBean(RaftoralProperties.class)
         .queues()

@@ -3,6 +3,8 @@ package io.raftoral.spring.boot.test;
 import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.spring.boot.NodeBuilderCustomizer;
 import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -10,9 +12,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.Lifecycle;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
@@ -82,6 +87,18 @@ record TestNodeCustomizer() implements ContextCustomizer {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot create a data directory for the test node", e);
     }
+  }
+
+  /**
+   * Returns the client of the running test node. Returns null if the application has replaced that
+   * node or its directory, because its data may then be real.
+   */
+  static @Nullable RaftoralClient clientOfTestNode(ApplicationContext beans) {
+    return beans.containsBean("raftoralNodeLifecycle")
+            && beans.getBean("raftoralNodeLifecycle", Lifecycle.class).isRunning()
+            && Files.exists(beans.getBean(BEAN, TestNode.class).directory().resolve("identity"))
+        ? beans.getBean("raftoralNode", RaftoralNode.class).client()
+        : null;
   }
 
   /**

@@ -46,18 +46,18 @@ public @interface WorkflowTest {
   Filter[] excludeFilters() default {};
 
   /**
-   * Whether all runs of the node are terminated and deleted before each test, so that tests can
+   * Whether all runs of the test node are terminated and deleted before each test, so that tests can
    * reuse workflow IDs. Schedules and queues stay.
    */
   @AliasFor(annotation = AutoConfigureRaftoral.class)
-  boolean resetRuns() default false;
+  boolean resetRuns() default true;
 
   /**
    * Whether a {@code SimulatedCluster} parameter gets the workflow and client interceptor beans, as
    * the node does.
    */
   @AliasFor(annotation = AutoConfigureRaftoral.class)
-  boolean simulateInterceptors() default false;
+  boolean simulateInterceptors() default true;
 
   /**
    * Whether a parameter of type {@code SimulatedCluster.Builder} receives the builder of the

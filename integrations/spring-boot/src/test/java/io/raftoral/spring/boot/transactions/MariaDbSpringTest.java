@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.transactions.TransactionFailedException;
 import io.raftoral.transport.testing.DatabaseServer;
+import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.WorkflowHandle;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -78,9 +79,10 @@ class MariaDbSpringTest extends SpringDatabaseContract {
   }
 
   @Test
-  void aBodyThatRepeatsItsStatementsAfterARollbackFromJdbcClientCommits() throws SQLException {
-    catchLockTimeoutAfter(() -> openAccount(3));
-    assertThat(queryInt("SELECT sum(id) FROM accounts")).isEqualTo(1 + 3);
+  void aBodyThatSwallowsARollbackFromJdbcClientCommitsNothing() {
+    assertThatThrownBy(() -> catchLockTimeoutAfter(() -> openAccount(2)))
+        .isInstanceOf(OutcomeUnknownException.class);
+    assertThat(queryInt("SELECT sum(id) FROM accounts")).isOne();
   }
 
   @Test
@@ -106,18 +108,15 @@ class MariaDbSpringTest extends SpringDatabaseContract {
   }
 
   @Test
-  void aCaughtTimeoutInTheFirstStatementLosesNothing() throws SQLException {
-    catchLockTimeoutAfter(() -> {});
-    assertThat(queryInt("SELECT sum(id) FROM accounts")).isEqualTo(1 + 3);
-  }
-
-  @Test
-  void anImplicitCommitThroughJdbcClientIsNoRollback() throws SQLException {
-    catchLockTimeoutAfter(() -> {
-      openAccount(2);
-      jdbc.sql("CREATE OR REPLACE TABLE notes (n int)").update();
-    });
-    assertThat(queryInt("SELECT sum(id) FROM accounts")).isEqualTo(1 + 2 + 3);
+  void anImplicitCommitThroughJdbcClientCannotBeToldFromARollback() {
+    assertThatThrownBy(() ->
+            transactions.inTransaction(_ -> {
+              openAccount(2);
+              jdbc.sql("CREATE OR REPLACE TABLE notes (n int)").update();
+              return openAccount(3);
+            }))
+        .isInstanceOf(OutcomeUnknownException.class);
+    assertThat(queryInt("SELECT sum(id) FROM accounts")).isEqualTo(1 + 2);
   }
 
   @Test

@@ -1,0 +1,97 @@
+package io.raftoral.spring.boot.test;
+
+import io.raftoral.simulation.junit.VirtualCluster;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.ScheduleDescription;
+import io.raftoral.workflow.internal.client.RequestRouter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.Lifecycle;
+
+/** Makes a simulated cluster the application's cluster, in place of the test node, until closed. */
+final class SimulatedApplication implements AutoCloseable {
+  private static final String CLIENT = "raftoralClient";
+  private static final String OUTBOX = "raftoralStarts";
+  private static final String WORKER = "raftoralWorkerLifecycle";
+
+  private final ApplicationContext beans;
+  private final Deque<Runnable> undo = new ArrayDeque<>();
+
+  private SimulatedApplication(ApplicationContext beans) {
+    this.beans = beans;
+  }
+
+  /** Does nothing if the application already uses another simulated cluster. */
+  static SimulatedApplication connect(ApplicationContext beans, VirtualCluster cluster) {
+    SimulatedApplication application = new SimulatedApplication(beans);
+    try {
+      application.connect(cluster);
+    } catch (RuntimeException | Error failed) {
+      application.close();
+      throw failed;
+    }
+    return application;
+  }
+
+  private void connect(VirtualCluster cluster) {
+    RaftoralClient node = TestNodeCustomizer.clientOfTestNode(beans);
+    List<RequestRouter> routers =
+        Stream.of(node, beans.containsBean(CLIENT) ? beans.getBean(CLIENT) : null)
+            .flatMap(each ->
+                Stream.ofNullable(
+                    each instanceof RaftoralClient client ? RequestRouter.of(client) : null))
+            .toList();
+    if (routers.stream().anyMatch(router -> router.simulation() != null)) {
+      return;
+    }
+    // Their threads must not call the simulated cluster, which has its own worker.
+    pause(WORKER);
+    Lifecycle outbox = pause(OUTBOX);
+    if (node != null) {
+      moveQueuesAndSchedules(node, cluster.reliableClient());
+    }
+    RequestRouter simulated = Objects.requireNonNull(RequestRouter.of(cluster.client()));
+    routers.forEach(router -> undo.push(router.redirectTo(simulated)));
+    if (outbox != null) {
+      undo.push(outbox::stop);
+      outbox.start();
+    }
+  }
+
+  private @Nullable Lifecycle pause(String name) {
+    if (beans.containsBean(name)
+        && beans.getBean(name) instanceof Lifecycle bean
+        && bean.isRunning()) {
+      bean.stop();
+      undo.push(bean::start);
+      return bean;
+    }
+    return null;
+  }
+
+  private void moveQueuesAndSchedules(RaftoralClient node, RaftoralClient simulated) {
+    node.queues().list().forEach(each -> simulated.queues().declare(each.name(), each.limits()));
+    for (ScheduleDescription each : node.schedules().list()) {
+      simulated.schedules().put(each.id(), each.timing(), each.type(), each.input(), each.options());
+      if (each.paused()) {
+        simulated.schedules().pause(each.id());
+      } else {
+        // It would run by the real clock, with the same beans and database.
+        node.schedules().pause(each.id());
+        undo.push(() -> node.schedules().resume(each.id()));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    while (!undo.isEmpty()) {
+      undo.pop().run();
+    }
+  }
+}

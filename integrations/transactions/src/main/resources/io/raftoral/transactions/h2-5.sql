@@ -1,0 +1,21 @@
+-- Migration 5: signals, and the order in which a workflow's rows were inserted.
+-- Older releases keep working, and leave the signals to newer dispatchers.
+CREATE SEQUENCE IF NOT EXISTS raftoral_inserted;
+ALTER TABLE raftoral_starts ADD COLUMN inserted bigint DEFAULT 0 NOT NULL;
+ALTER TABLE raftoral_starts ALTER COLUMN inserted SET DEFAULT NEXT VALUE FOR raftoral_inserted;
+CREATE INDEX raftoral_starts_workflow ON raftoral_starts (workflow_id, inserted);
+
+CREATE TABLE raftoral_signals (
+  id             varchar(36)   NOT NULL PRIMARY KEY,
+  workflow_id    varchar(256)  NOT NULL,
+  options        clob          NOT NULL,
+  created_ms     bigint        NOT NULL,
+  due_ms         bigint        NOT NULL,
+  failed_ms      bigint,
+  problem        clob,
+  cluster_name   varchar(256),
+  cluster_id     varchar(64),
+  inserted       bigint        DEFAULT NEXT VALUE FOR raftoral_inserted NOT NULL
+);
+CREATE INDEX raftoral_signals_due ON raftoral_signals (due_ms);
+CREATE INDEX raftoral_signals_workflow ON raftoral_signals (workflow_id, inserted);
