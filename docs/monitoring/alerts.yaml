@@ -261,6 +261,21 @@ groups:
           summary: "Runs of {{ $labels.type }} in {{ $labels.cluster }} need attention: {{ $labels.kind }}"
           action: "Open Needs attention in the console, or run raftoral workflow list --where '#attention!='. Each run's warnings name the step to check with its service. This alert clears after an hour, whether or not you have."
 
+      - alert: RaftoralOutboxFails
+        # Every instance counts the whole outbox.
+        expr: raftoral_transactions_starts_failed > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster has rejected starts or signals that transactions had committed"
+          action: "Transactions.failedStarts() has the reasons. Repair the cause, then call retryFailedStarts or discardFailedStarts."
+
+      - alert: RaftoralOutboxLags
+        expr: raftoral_transactions_starts_oldest_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: "A start or signal has waited in the outbox for over five minutes"
+          action: "The column problem of raftoral_starts and raftoral_signals has the reason. Otherwise check the service's log and its database."
+
       - alert: RaftoralEffectHangs
         expr: raftoral_engine_effects_oldest_seconds > 900
         labels: {severity: warning}

@@ -360,6 +360,29 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'raftoral_transactions_starts_failed{instance="a"}', values: "0x4 1x4 0x4"}
+      - {series: 'raftoral_transactions_starts_oldest_seconds{instance="a"}', values: "0+60x12"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: RaftoralOutboxFails, exp_alerts: []}
+      - {eval_time: 4m, alertname: RaftoralOutboxLags, exp_alerts: []}
+      - eval_time: 6m
+        alertname: RaftoralOutboxFails
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: "The cluster has rejected starts or signals that transactions had committed"
+              action: "Transactions.failedStarts() has the reasons. Repair the cause, then call retryFailedStarts or discardFailedStarts."
+      - eval_time: 6m
+        alertname: RaftoralOutboxLags
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: "A start or signal has waited in the outbox for over five minutes"
+              action: "The column problem of raftoral_starts and raftoral_signals has the reason. Otherwise check the service's log and its database."
+      - {eval_time: 11m, alertname: RaftoralOutboxFails, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
       - {series: 'raftoral_export_lag_seconds{cluster="c", node="n1", exporter="jdbc"}', values: "0+60x10"}
       - {series: 'raftoral_export_lag_seconds{cluster="c", node="n2", exporter="jdbc"}', values: "0+0x10"}
     alert_rule_test:

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.raftoral.transactions.StartMetrics;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
@@ -105,7 +106,7 @@ class MonitoringTest {
   private static Map<String, Map<String, Set<String>>> series(String scrape) {
     Map<String, Map<String, Set<String>>> series = new HashMap<>();
     for (MatchResult line :
-        Pattern.compile("(?m)^(\\w+)\\{(.*)} \\S+$").matcher(scrape).results().toList()) {
+        Pattern.compile("(?m)^(\\w+)\\{?(.*?)}? \\S+$").matcher(scrape).results().toList()) {
       Map<String, Set<String>> labels = series.computeIfAbsent(line.group(1), _ -> new HashMap<>());
       for (MatchResult label : MATCHER.matcher(line.group(2)).results().toList()) {
         labels.computeIfAbsent(label.group(1), _ -> new HashSet<>()).add(label.group(2));
@@ -187,6 +188,7 @@ class MonitoringTest {
             .register(LOST_REPLY)
             .start()) {
       new RaftoralMetrics(node).bindTo(registry);
+      new StartMetrics(List.of()).bindTo(registry);
       // Bind twice, as happens when a node is reopened.
       new RaftoralMetrics(node).bindTo(registry);
       node.client().queues().put("mail", QueueLimits.NONE);

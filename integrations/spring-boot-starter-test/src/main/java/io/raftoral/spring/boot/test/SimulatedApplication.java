@@ -76,7 +76,8 @@ final class SimulatedApplication implements AutoCloseable {
 
   private void moveQueuesAndSchedules(RaftoralClient node, RaftoralClient simulated) {
     node.queues().list().forEach(each -> simulated.queues().declare(each.name(), each.limits()));
-    for (ScheduleDescription each : node.schedules().list()) {
+    for (ScheduleDescription withoutInput : node.schedules().list()) {
+      ScheduleDescription each = node.schedules().describe(withoutInput.id());
       simulated.schedules().put(each.id(), each.timing(), each.type(), each.input(), each.options());
       if (each.paused()) {
         simulated.schedules().pause(each.id());

@@ -8,7 +8,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 /** The examples of docs/spring.md that need the test starter. */
 interface SpringPage {
   @SpringBootTest
-  @AutoConfigureRaftoral(resetRuns = true, simulateInterceptors = true)
+  @AutoConfigureRaftoral
   class ShopTest {
     @Autowired RaftoralClient client;
   }

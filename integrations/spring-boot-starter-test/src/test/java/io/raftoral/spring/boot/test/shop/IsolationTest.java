@@ -27,10 +27,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
  * The context starts only if the bucket is replaced and the JDBC export is skipped, because it has
  * neither an S3 client nor a DataSource.
  */
-@WorkflowTest(
-    resetRuns = true,
-    simulateInterceptors = true,
-    properties = "spring.config.import=file:src/test/production.properties")
+@WorkflowTest(properties = "spring.config.import=file:src/test/production.properties")
 @Import(IsolationTest.Recorder.class)
 class IsolationTest {
   @MockitoBean private Bank bank;

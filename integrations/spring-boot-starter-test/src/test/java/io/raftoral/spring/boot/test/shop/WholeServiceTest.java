@@ -31,9 +31,13 @@ class WholeServiceTest {
   }
 
   @Test
-  void taskHandlersServeTheNodeAndASimulatedCluster(SimulatedCluster cluster) {
+  void taskHandlersServeTheNode() {
     assertThat(client.start(Refund::run, "refund", "o-1").result()).isEqualTo("refund of o-1");
-    assertThat(cluster.client().start(Refund::run, "refund", "o-2").result())
-        .isEqualTo("refund of o-2");
+  }
+
+  @Test
+  void theClientAndTheTaskHandlersServeASimulatedCluster(SimulatedCluster cluster) {
+    assertThat(client.start(Refund::run, "refund", "o-2").result()).isEqualTo("refund of o-2");
+    assertThat(cluster.describe("refund").result()).contains("o-2");
   }
 }

@@ -26,7 +26,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
       "raftoral.access-file=only-in-production",
       "raftoral.queues.payments.running=2"
     })
-@WorkflowTest(resetRuns = true, simulateInterceptors = true)
+@WorkflowTest
 class WorkflowSliceTest {
   @MockitoBean private Bank bank;
   @Autowired private RaftoralClient client;
@@ -55,6 +55,9 @@ class WorkflowSliceTest {
     given(bank.charge("o-2")).willReturn("x".repeat(1_100_000));
     assertThat(client.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
     assertThat(cluster.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
+    String order = "o".repeat(1_100_000);
+    given(bank.charge(order)).willReturn("receipt");
+    assertThat(client.start(Reminder::run, "input", order, 0).result()).isEqualTo("receipt");
   }
 
   @Test

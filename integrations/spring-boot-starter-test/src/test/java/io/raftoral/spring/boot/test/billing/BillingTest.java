@@ -1,0 +1,95 @@
+package io.raftoral.spring.boot.test.billing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.simulation.junit.FaultPlan;
+import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.spring.boot.test.AutoConfigureRaftoral;
+import io.raftoral.workflow.Schedules;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.jdbc.core.simple.JdbcClient;
+
+/** The application's beans, outbox and schedules reach the simulated cluster of each test. */
+@SpringBootTest(properties = "raftoral.transactions.create-tables=true")
+@AutoConfigureRaftoral(injectBuilder = true)
+class BillingTest {
+  @Autowired private Billing.Subscriptions subscriptions;
+  @Autowired private JdbcClient jdbc;
+  @Autowired private Schedules schedules;
+
+  @BeforeEach
+  void clearTables() {
+    jdbc.sql("DELETE FROM invoices; DELETE FROM entries").update();
+  }
+
+  private List<Integer> invoices() {
+    return jdbc.sql("SELECT cents FROM invoices ORDER BY cents").query((row, _) -> row.getInt(1)).list();
+  }
+
+  private int entries(String kind) {
+    return jdbc.sql("SELECT count(*) FROM entries WHERE kind = ?")
+        .param(kind)
+        .query(Integer.class)
+        .single();
+  }
+
+  @RepeatedTest(2)
+  void aSubscriptionIsBilledEveryMonth(SimulatedCluster cluster) {
+    subscriptions.subscribe("ann", 900);
+    assertThat(subscriptions.price("ann")).isEqualTo(900);
+
+    cluster.advance(Duration.ofDays(61));
+
+    assertThat(invoices()).containsExactly(900, 900);
+    assertThat(entries("mail")).isEqualTo(2);
+    assertThat(entries("close")).isEqualTo(61);
+  }
+
+  @Test
+  void aUsedIdIsRefusedInTheTransaction(SimulatedCluster cluster) {
+    subscriptions.subscribe("ann", 900);
+    cluster.advance(Duration.ofMinutes(1));
+    subscriptions.subscribe("ann", 900);
+
+    assertThatThrownBy(() -> subscriptions.subscribe("ann", 500))
+        .hasMessageContaining("another input");
+  }
+
+  @Test
+  void theInvoicesAreRightUnderFaults(SimulatedCluster.Builder builder) {
+    builder.reset(this::clearTables);
+    for (long seed = 0; seed < 3; seed++) {
+      builder
+          .faults(FaultPlan.fromSeed(seed).without("client"))
+          .run(cluster -> {
+            schedules.pause("close");
+            subscriptions.subscribe("ann", 900);
+            cluster.advance(Duration.ofDays(45));
+            subscriptions.changePrice("ann", "event-1", 1200);
+            subscriptions.changePrice("ann", "event-1", 1200);
+            cluster.advance(Duration.ofDays(30));
+            cluster.endFaults();
+            assertThat(invoices()).containsExactly(900, 1200);
+            assertThat(entries("mail")).isEqualTo(2);
+          });
+    }
+  }
+
+  @RepeatedTest(2)
+  void theEmptyNodeServesTheApplicationAfterASimulation(
+      RepetitionInfo repetition, SimulatedCluster.Builder builder) {
+    builder.run(_ -> subscriptions.subscribe("ann", 1));
+    subscriptions.subscribe("ann", 100 * repetition.getCurrentRepetition());
+
+    assertThat(subscriptions.price("ann")).isEqualTo(100 * repetition.getCurrentRepetition());
+    assertThat(schedules.describe("close").paused()).isFalse();
+  }
+}
