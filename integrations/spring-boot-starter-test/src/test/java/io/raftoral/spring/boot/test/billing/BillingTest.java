@@ -60,7 +60,7 @@ class BillingTest {
     subscriptions.subscribe("ann", 900);
 
     assertThatThrownBy(() -> subscriptions.subscribe("ann", 500))
-        .hasMessageContaining("another input");
+        .hasMessageContaining("choose another id");
   }
 
   @Test
