@@ -3,15 +3,19 @@ package io.raftoral.workflow.internal.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.wire.Request;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +30,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -346,6 +351,148 @@ class ReplayGateTest {
       assertGateOpen(node);
       assertThat(build(node).replayCheck()).isEqualTo(BuildStatus.ACCEPTED);
     }
+  }
+
+  /** An order that refunds its price if it is not paid. The price also stands for its code. */
+  private WorkflowType<String, String> priced(int cents) {
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, _) ->
+            context.saga(saga -> {
+              saga.compensateWith(() -> executingBuilds.add("refund " + cents));
+              ((ArgumentFingerprints.Recorder<Boolean>)
+                      context.sideEffect("charge", Boolean.class, _ -> true))
+                  .withArguments(_ -> ArgumentFingerprints.ofValue(cents, cents))
+                  .withTimeout(Duration.ofMinutes(10))
+                  .call();
+              return context.receive("paid", String.class);
+            }));
+  }
+
+  private void startWith(WorkflowType<String, String> type, boolean everyNode) {
+    IntStream.rangeClosed(1, 3).forEach(node -> cluster.node(node).registered = List.of(type));
+    startWithSleepingOrders(everyNode);
+  }
+
+  private void acceptCharge() {
+    var request = new Request.AcceptChange("order", "charge", "r");
+    var response = cluster.engine(cluster.leader()).requests().execute(request);
+    cluster.advance(CHECK_MS);
+    assertThat(response).isCompleted();
+  }
+
+  private RunStatus status(String id) {
+    return cluster.describe(cluster.leader(), id).summary().status();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aChangedPriceIsARegressionUntilItsStepIsAccepted(boolean everyNode) {
+    startWith(priced(1_000), everyNode);
+    WorkflowType<String, String> dear = priced(1_500);
+    deploy(3, dear);
+    assertThat(build(3).regressions()).isEqualTo(RUNS);
+    assertThat(cluster.engine(3).replayGate().problem()).contains("accept-change order charge");
+
+    acceptCharge();
+    assertGateOpen(3);
+    assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.PASSED);
+    IntStream.range(0, 6).forEach(i -> start("during-" + i));
+    for (int node = 2; node >= 1; node--) {
+      deploy(node, dear);
+      assertGateOpen(node);
+    }
+    pay("order-0");
+    cluster.advance(CHECK_MS);
+    assertThat(status("order-0")).isEqualTo(RunStatus.COMPLETED);
+
+    IntStream.range(0, 4).forEach(i -> start("later-" + i));
+    deploy(3, priced(2_000));
+    assertThat(build(3).regressions()).as("the acceptance covers no later run").isEqualTo(4);
+  }
+
+  @Test
+  void withoutAWitnessAChangedPriceBlocksItsRunUntilItIsAccepted() {
+    startWith(priced(1_000), false);
+    WorkflowType<String, String> dear = priced(1_500);
+    IntStream.rangeClosed(1, 3).forEach(node -> deploy(node, ReplayCheck.OFF, dear));
+    pay("order-0");
+    cluster.advance(CHECK_MS);
+    assertThat(status("order-0")).isEqualTo(RunStatus.RUNNING);
+
+    acceptCharge();
+    assertThat(status("order-0")).isEqualTo(RunStatus.COMPLETED);
+  }
+
+  /** Each call is a task, given as its name and input, which no worker finishes. */
+  private static WorkflowType<String, String> calling(String calls) {
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, _) -> {
+          for (String call : calls.split(" ", -1)) {
+            var task = TaskType.of(call.substring(0, 1), String.class, String.class);
+            ((ArgumentFingerprints.Recorder<String>) context.task(task, call))
+                .withArguments(_ -> ArgumentFingerprints.ofValue(calls.hashCode(), call))
+                .withTimeout(Duration.ofHours(1))
+                .call();
+          }
+          return "";
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"b1 a1, 1", "a2 a1, 1", "a1 b1, 0"})
+  void aCallThatWouldTakeTheKeyOfOneInFlightIsARegression(String calls, int regressions) {
+    WorkflowType<String, String> before = calling("a1");
+    IntStream.rangeClosed(1, 3).forEach(node -> cluster.node(node).registered = List.of(before));
+    cluster.fingerprints = System::identityHashCode;
+    cluster.open().elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(CHECK_MS);
+    start("order");
+
+    deploy(3, calling(calls));
+
+    assertThat(build(3).regressions()).isEqualTo(regressions);
+    assertThat(build(3).gated()).isEqualTo(regressions > 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"OpenRunScan", "JournalReplays", "DefinitionCheck"})
+  void anErrorRepeatsTheCheck(String failingClass) {
+    startWithSleepingOrders(false);
+    AtomicBoolean failed = new AtomicBoolean();
+    cluster.node(3).storeWrapper =
+        store ->
+            (StateStore)
+                Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {StateStore.class},
+                    (_, method, arguments) -> {
+                      if (!failed.get() && isCalledBy(failingClass)) {
+                        failed.set(true);
+                        throw new OutOfMemoryError("planted");
+                      }
+                      return method.invoke(store, arguments);
+                    });
+    deploy(3, compatible);
+    cluster.advance(2 * CHECK_MS);
+    assertThat(failed).isTrue();
+    assertGateOpen(3);
+    assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.PASSED);
+    assertThat(build(3).checkedRuns()).isEqualTo(RUNS);
+  }
+
+  private static boolean isCalledBy(String className) {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().contains(className)));
   }
 
   @Test
