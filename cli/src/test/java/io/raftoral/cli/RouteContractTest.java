@@ -425,7 +425,7 @@ class RouteContractTest {
             ScheduleTiming.every(Duration.ofDays(365)),
             ACCOUNT,
             0,
-            ScheduleOptions.DEFAULT.withQueue(QueueEntry.in(id)));
+            ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.SKIP).withQueue(QueueEntry.in(id)));
     client.schedules().pause(id);
     var http = (ClientRoute.Http) route(Kind.HTTP);
     client.queues().drain(id);
