@@ -764,6 +764,7 @@ final class Session {
         callers.illegalCallMessage() == null
             ? userErrors.divergence()
             : callers.illegalCallMessage();
+    userError = userError == null ? userErrors.bug() : userError;
     userError = userError == null ? userErrors.forbiddenMutation() : userError;
     userError = userError == null ? userErrors.handlerFailure() : userError;
     if (userError != null) {
@@ -1009,6 +1010,8 @@ final class Session {
   private void blocked(int node, String workflowId, RunProblem problem) {
     if (problem.kind() == RunProblem.Kind.DIVERGED) {
       userErrors.diverged(node, workflowId, problem);
+    } else if (problem.message().contains("; this exception indicates a bug")) {
+      userErrors.blockedOnBug(workflowId, problem);
     } else if (!EXPECTED_BLOCK.matcher(problem.message()).find()) {
       // A replica that waits for the test's codec or for fixed code is no violation.
       cluster.violated(

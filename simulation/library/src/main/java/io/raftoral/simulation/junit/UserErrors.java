@@ -43,6 +43,9 @@ final class UserErrors {
   private @Nullable HandlerFailure handlerFailure;
   private @Nullable String refusedStep;
 
+  private final Set<String> allowedBugs = new HashSet<>();
+  private @Nullable String bug;
+
   /** A replica that has diverged from the journal. */
   private record DivergedReplica(
       int node, String workflowId, RunProblem problem, boolean deployed) {}
@@ -245,6 +248,29 @@ final class UserErrors {
     if (mutations.add(message)) {
       LOG.warn("{}", message);
     }
+  }
+
+  void allowBugs(String workflowId) {
+    allowedBugs.add(workflowId);
+  }
+
+  void blockedOnBug(String workflowId, RunProblem problem) {
+    if (bug == null && !allowedBugs.contains(workflowId)) {
+      bug =
+          "workflow "
+              + workflowId
+              + " is blocked: "
+              + problem.message()
+              + ". If the test expects this, call cluster.allowBugs(\""
+              + workflowId
+              + "\") first\n\tat "
+              + String.join("\n\tat ", problem.stack());
+    }
+  }
+
+  /** Describes the first bug that the test does not allow, or returns null. */
+  @Nullable String bug() {
+    return bug;
   }
 
   void allowHandlerFailures(String workflowId) {

@@ -88,6 +88,7 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Outlives the sessions that {@link EveryStep} opens, but not the test. */
   private final List<String> allowedHandlerFailures = new ArrayList<>();
+  private final List<String> allowedBugs = new ArrayList<>();
 
   /**
    * Caches the type of each deployed class, so that the {@code deployTo} calls of one rollout
@@ -123,6 +124,7 @@ public class VirtualCluster implements AutoCloseable {
               + " run(cluster -> …) on the builder, instead of open() or build()");
     }
     allowedHandlerFailures.clear();
+    allowedBugs.clear();
     open(Session.SNAPSHOT_ENTRIES);
     return this;
   }
@@ -141,6 +143,7 @@ public class VirtualCluster implements AutoCloseable {
       currentSession.userErrors().forbidMutations();
     }
     allowedHandlerFailures.forEach(currentSession.userErrors()::allowHandlerFailures);
+    allowedBugs.forEach(currentSession.userErrors()::allowBugs);
     settings.workers.forEach(currentSession.workers()::supervise);
     settings.queues.forEach((name, limits) -> reliableClient().queues().declare(name, limits));
     try {
@@ -219,6 +222,15 @@ public class VirtualCluster implements AutoCloseable {
   public void allowHandlerFailures(String workflowId) {
     session().userErrors().allowHandlerFailures(workflowId);
     allowedHandlerFailures.add(workflowId);
+  }
+
+  /**
+   * Lets bugs block a workflow for the rest of this test, as they do in production. Otherwise, an
+   * exception such as a {@link NullPointerException} in workflow code fails the test at once.
+   */
+  public void allowBugs(String workflowId) {
+    session().userErrors().allowBugs(workflowId);
+    allowedBugs.add(workflowId);
   }
 
   /**

@@ -390,6 +390,7 @@ public final class Runs {
         }
       }
       case Applied.RequestsChanged changed -> {
+        warnings.onApplied(changed);
         RunHost host = cachedHost(changed.info().run());
         if (host != null) {
           host.onRequestsChanged(changed.requests(), changed.message());

@@ -57,6 +57,14 @@ final class WarningReporter {
     }
   }
 
+  /** Registers the gauges of a bug, which is listed as a failing step. */
+  void onApplied(Applied.RequestsChanged event) {
+    if (event.requests().steps().hasBug()) {
+      String step = event.requests().steps().getBug().getStep().getEffect();
+      services.latencies().failingStepSeen(event.info().type(), step);
+    }
+  }
+
   /** Called on the apply thread of every node. */
   void onApplied(Applied.Warned event) {
     RunInfo run = event.info();

@@ -21,7 +21,6 @@ import io.raftoral.workflow.internal.engine.replica.Reencryption;
 import io.raftoral.workflow.internal.engine.replica.RunHost;
 import io.raftoral.workflow.internal.engine.replica.RunProgram;
 import io.raftoral.workflow.internal.engine.replica.RunServices;
-import io.raftoral.workflow.internal.engine.replica.Suspension;
 import io.raftoral.workflow.internal.engine.replica.WorkLedger.RunEnd;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
@@ -52,7 +51,6 @@ public final class RunCode implements RunProgram {
   /** Null if the type is not registered on this node. */
   private final @Nullable WorkflowType<?, ?> type;
 
-  private final Suspension suspension;
 
   /**
    * A large input, kept until the run's first {@link Incarnation} on this node takes it. Later
@@ -85,7 +83,6 @@ public final class RunCode implements RunProgram {
     this.info = info.withoutLargeInput();
     firstInput = info.hasInput() && !this.info.hasInput() ? info.input() : null;
     type = services.capabilities().types().find(info.type(), info.version());
-    suspension = Suspension.of(type == null ? List.of() : type.suspendOn());
   }
 
   @Override
@@ -132,8 +129,8 @@ public final class RunCode implements RunProgram {
   }
 
   @Override
-  public Suspension suspension() {
-    return suspension;
+  public List<Class<? extends Throwable>> suspendOn() {
+    return type == null ? List.of() : type.suspendOn();
   }
 
   @Override
@@ -312,7 +309,7 @@ public final class RunCode implements RunProgram {
       return new Operation.End(new Outcome.Ended(status, Result.Failure.of(cancelled)), null);
     } catch (Throwable thrown) {
       // Includes errors such as stack overflows: a misbehaving workflow must fail only itself.
-      suspension.check(context.branch(), thrown);
+      context.suspension().check(context.branch(), thrown);
       return new Operation.End(Outcome.Ended.of(Result.Failure.of(thrown)), null);
     }
   }

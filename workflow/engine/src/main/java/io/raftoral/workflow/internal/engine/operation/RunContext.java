@@ -731,7 +731,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
 
   @Override
   public void onFailureRebuilt(Throwable rebuilt) {
-    suspension().exempt(incarnation.host(), rebuilt);
+    suspension().exempt(rebuilt);
     stepFailures.compareAndSet(
         null, Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>())));
     Objects.requireNonNull(stepFailures.get()).add(rebuilt);

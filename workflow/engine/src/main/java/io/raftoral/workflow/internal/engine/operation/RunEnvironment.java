@@ -144,7 +144,7 @@ abstract class RunEnvironment {
   }
 
   public Suspension suspension() {
-    return incarnation.host().code().suspension();
+    return incarnation.suspension();
   }
 
   /**

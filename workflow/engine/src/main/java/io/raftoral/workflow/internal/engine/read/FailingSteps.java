@@ -78,6 +78,10 @@ final class FailingSteps {
     if (info == null) {
       return out;
     }
+    if (group.oldest().hasBugMessage()) {
+      return out.setMessage(group.oldest().getBugMessage()).setWorkflowId(info.workflowId());
+    }
+
     JournalEntry last = reader.lastAttempt(info, group.branch(), out.getStep());
     // The step may have succeeded since the table was read.
     if (last != null

@@ -52,6 +52,10 @@ final class FailureMessages {
 
   /** Returns the start of a step's last message, or its envelope; null if the step has moved on. */
   private static @Nullable String of(StateReader reader, Group step) {
+    if (step.oldest().hasBugMessage()) {
+      return step.oldest().getBugMessage();
+    }
+
     RunInfo info = reader.info(step.oldest().getSlot(), step.run());
     JournalEntry last =
         info == null ? null : reader.lastAttempt(info, step.branch(), step.oldest().getEffect());

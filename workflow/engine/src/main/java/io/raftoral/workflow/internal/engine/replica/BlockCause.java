@@ -8,7 +8,7 @@ import io.raftoral.workflow.internal.payload.LargeValues;
 enum BlockCause {
   /** The payload store is unavailable. */
   STORE_OUTAGE,
-  /** The code threw an exception that {@code suspendOn} lists. */
+  /** The code threw an exception that indicates a bug; see {@link Suspension}. */
   SUSPENSION,
   OTHER;
 

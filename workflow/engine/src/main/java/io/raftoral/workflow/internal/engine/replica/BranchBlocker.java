@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import io.raftoral.proto.v1.WorkflowProto.Bug;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import java.util.function.Supplier;
@@ -30,6 +31,9 @@ public final class BranchBlocker {
    * code has thrown since its last recorded step. Read by any thread.
    */
   private volatile @Nullable String unrecordedFailure;
+
+  /** The exception behind the problem that blocks the replica, if that is a {@link Suspension}. */
+  private Bug bug = Bug.getDefaultInstance();
 
   private volatile boolean blocking;
 
@@ -62,8 +66,11 @@ public final class BranchBlocker {
             haltedTurns != null && (haltedTurns.holder() != null || !incarnation.allConfirmed());
         if (!recording && !incarnation.hasAtMostOnceInFlight()) {
           // Of the problems that workflow code causes, only a suspension has this kind.
-          boolean suspends = problem.kind() == RunProblem.Kind.ENGINE_FAILURE;
-          incarnation.host().block(problem, suspends ? BlockCause.SUSPENSION : BlockCause.OTHER);
+          if (problem.kind() == RunProblem.Kind.ENGINE_FAILURE) {
+            incarnation.host().blockOnBug(problem, bug);
+          } else {
+            incarnation.host().block(problem);
+          }
           return new Incarnation.ThreadDiscarded(problem.message());
         }
       }
@@ -110,6 +117,13 @@ public final class BranchBlocker {
       throw block(problem);
     }
     blockAtNextNewStep(problem);
+  }
+
+  /** Called before a bug's problem is passed to this class. */
+  void onBug(Bug thrown) {
+    if (deferredProblem == null) {
+      bug = thrown;
+    }
   }
 
   /** Like {@link #blockUnlessRecorded}, but never throws. */

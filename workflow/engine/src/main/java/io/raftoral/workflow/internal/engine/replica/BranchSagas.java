@@ -481,7 +481,7 @@ public final class BranchSagas {
   }
 
   private void suspendIfListed(Throwable thrown) {
-    host.code().suspension().check(branch, thrown);
+    branch.incarnation().suspension().check(branch, thrown);
   }
 
   boolean isCompensating() {

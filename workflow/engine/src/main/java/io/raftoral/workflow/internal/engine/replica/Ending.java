@@ -24,7 +24,7 @@ public enum Ending {
   /** Only this replica's thread ends. Another one replays the run. */
   DISCARDED;
 
-  /** Whether the exception is the code's result, which {@code suspendOn} may prevent. */
+  /** Whether the exception is the code's result, which a {@link Suspension} may prevent. */
   public boolean isFailure() {
     return switch (this) {
       case FAILED, CANCELLED -> true;

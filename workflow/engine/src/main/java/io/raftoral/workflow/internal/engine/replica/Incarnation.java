@@ -132,6 +132,7 @@ public final class Incarnation {
   private volatile boolean cutShort;
 
   private final WorkLedger ledger;
+  private final Suspension suspension;
 
   Incarnation(RunHost host, RunServices services, long number) {
     this.host = host;
@@ -139,6 +140,7 @@ public final class Incarnation {
     this.number = number;
     guard = new ReplayGuard(this, host.info(), services);
     ledger = new WorkLedger(new LedgerJournal(), services.reader(), host.info());
+    suspension = new Suspension(host);
     execution = host.code().newExecution(this, host);
   }
 
@@ -155,6 +157,10 @@ public final class Incarnation {
 
   public HandlerGate handlerGate() {
     return handlerGate;
+  }
+
+  public Suspension suspension() {
+    return suspension;
   }
 
   public ReplayGuard guard() {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import io.raftoral.proto.v1.WorkflowProto.Bug;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.internal.base.RecordedRule;
@@ -123,6 +124,9 @@ public final class RunHost implements GuardedRun {
 
   /** Whether this node does not shadow the run, because of an operator or a large value. */
   @GuardedByRun private boolean skipped;
+
+  /** Created on first use, since most runs meet no bug. */
+  @GuardedByRun private @Nullable BugReporter bugReporter;
 
   @GuardedByRun private boolean holdsMessages;
 
@@ -256,6 +260,7 @@ public final class RunHost implements GuardedRun {
       if (current == null) {
         code.dropInput();
       }
+      checkBugReport();
       watchDeadline();
     }
   }
@@ -346,6 +351,7 @@ public final class RunHost implements GuardedRun {
     rebuilds = 0;
     skipped = false;
     watchDeadline();
+    checkBugReport();
     if (current != null) {
       current.wakeUp();
     } else {
@@ -392,6 +398,10 @@ public final class RunHost implements GuardedRun {
     activeEpoch = Epoch.NONE;
     residency.ownerChanged();
     draining = null;
+    if (blockage.isBlockedBy(BlockCause.SUSPENSION)) {
+      // As a shadow, it waits at the bug, and follows whatever the next owner records.
+      blockage.clear();
+    }
     if (current == null) {
       spawn();
     } else if (current.hasBeenActive()) {
@@ -523,7 +533,24 @@ public final class RunHost implements GuardedRun {
   }
 
   private void setRequests(RunHead.Requests changed) {
+    boolean changesSteps = !requests.steps().equals(changed.steps());
     requests = changed;
+    if (changesSteps) {
+      checkBugReport();
+    }
+  }
+
+  private void checkBugReport() {
+    if (bugReporter != null || requests.steps().hasBug()) {
+      bugReporter().onChanged();
+    }
+  }
+
+  private BugReporter bugReporter() {
+    if (bugReporter == null) {
+      bugReporter = new BugReporter(this, services);
+    }
+    return bugReporter;
   }
 
   /** Called when an effect in flight has reported progress. */
@@ -867,6 +894,13 @@ public final class RunHost implements GuardedRun {
   @Override
   public void block(RunProblem problem) {
     block(problem, BlockCause.OTHER);
+  }
+
+  void blockOnBug(RunProblem problem, Bug bug) {
+    block(problem, BlockCause.SUSPENSION);
+    if (!isProbe) {
+      bugReporter().onBlocked(bug);
+    }
   }
 
   void block(RunProblem problem, BlockCause cause) {

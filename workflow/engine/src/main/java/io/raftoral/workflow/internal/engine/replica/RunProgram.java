@@ -3,6 +3,7 @@ package io.raftoral.workflow.internal.engine.replica;
 import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.WorkflowContext;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,8 @@ public interface RunProgram {
   /** The type's standby mode, which determines whether passive nodes run a shadow. */
   Standby standby();
 
-  /** Decides which exceptions block the run instead of failing it. */
-  Suspension suspension();
+  /** The exceptions that the type declares to be bugs; see {@link Suspension}. */
+  List<Class<? extends Throwable>> suspendOn();
 
   /**
    * The type used to encode the next run's input: the declared type if the value fits it, otherwise

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.engine.request;
 
+import io.raftoral.proto.v1.WorkflowProto.Bug;
 import io.raftoral.proto.v1.WorkflowProto.DecideStep;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.StepDecision;
@@ -59,6 +60,12 @@ final class StepCommands {
                     + "\" has ended, so no step is waiting; retryStep repeats a failed step with the same key")
             : RequestErrors.runEnded(id);
       }
+      Bug bug = reader.head(run).requests().steps().getBug();
+      if (bug.hasStep() && isNamed(bug.getStep().getEffect(), request)) {
+        decision.setEffect(bug.getStep().getEffect()).setBug(bug);
+        return new Command.DecideStep(nowMs, command.setDecision(decision).build());
+      }
+
       WaitingCalls waiting = WaitingCalls.read(reader, runs, run);
       for (WaitingCalls.Call call : named(waiting, request)) {
         if (call.isHeld()) {

@@ -341,6 +341,7 @@ public final class Applier {
       case Command.Delete delete -> RunDeletion.apply(writer, delete);
       case Command.Signal signal -> signals.signal(signal);
       case Command.DecideStep decide -> signals.decideStep(decide.request());
+      case Command.ReportBug report -> BugReports.record(writer, report.bug());
       case Command.Cancel cancel -> signals.cancel(cancel);
       case Command.Expire expire -> {
         OpenRun run = writer.openRun(expire.slot(), expire.run());

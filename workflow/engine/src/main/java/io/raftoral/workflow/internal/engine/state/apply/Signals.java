@@ -492,8 +492,12 @@ public final class Signals {
           RecordCodec.AuditEntry.of(kind, decision.getEffect(), request.getBy()),
           RequestFingerprint.of(kind));
       List<StepDecision> decisions = new ArrayList<>(run.asks().steps().getDecisionsList());
-      decisions.removeIf(earlier -> earlier.getEffect().equals(decision.getEffect()));
-      decisions.add(decision);
+      if (decision.hasBug()) {
+        BugReports.decide(writer, run, decision);
+      } else {
+        decisions.removeIf(earlier -> earlier.getEffect().equals(decision.getEffect()));
+        decisions.add(decision);
+      }
       if (decisions.size() > MAX_STEP_DECISIONS) {
         decisions.removeFirst();
       }

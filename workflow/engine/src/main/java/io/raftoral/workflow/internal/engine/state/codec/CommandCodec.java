@@ -51,6 +51,7 @@ public final class CommandCodec {
     switch (command) {
       case Command.Start s -> builder.setStart(start(s));
       case Command.DecideStep d -> builder.setDecideStep(d.request());
+      case Command.ReportBug r -> builder.setReportBug(r.bug());
       case Command.Restart r -> builder.setRestart(restart(r));
       case Command.Signal s ->
           builder.setSignal(

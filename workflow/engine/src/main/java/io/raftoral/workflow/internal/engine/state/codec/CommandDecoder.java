@@ -29,6 +29,7 @@ final class CommandDecoder {
       case RESTART -> restart(timeMs, command.getRestart());
       case SIGNAL -> signal(timeMs, command.getSignal());
       case DECIDE_STEP -> new Command.DecideStep(timeMs, command.getDecideStep());
+      case REPORT_BUG -> new Command.ReportBug(timeMs, command.getReportBug());
       case CANCEL -> cancel(timeMs, command.getCancel());
       case EXPIRE -> expire(timeMs, command.getExpire());
       case ASSIGN -> assignSlots(timeMs, command.getAssign());

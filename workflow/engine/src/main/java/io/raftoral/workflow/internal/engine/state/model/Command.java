@@ -191,6 +191,9 @@ public sealed interface Command {
   /** Ends backoffs of an open run at an operator's request. Needs format 7. */
   record DecideStep(long timeMs, WorkflowProto.DecideStep request) implements Command {}
 
+  /** Records which bug blocks a run, or that none does. Since format 11. */
+  record ReportBug(long timeMs, WorkflowProto.Bug bug) implements Command {}
+
   /**
    * Times out a run that has passed its deadline. If {@code compensate} is set, the run is
    * cancelled instead, so that it can compensate.

@@ -33,6 +33,7 @@ public final class CommandHash {
       case Command.Restart c ->
           mix(c.timeMs(), c.sourceRun(), c.signalCount(), c.keys().getInheritedCount());
       case Command.DecideStep c -> mix(c.timeMs(), crc(c.request().toByteArray()));
+      case Command.ReportBug c -> mix(c.timeMs(), crc(c.bug().toByteArray()));
       default -> NONE;
     };
   }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Indexes the steps that wait for their next attempt or for an operator, so that meters and
  * searches find them in sleeping runs too. It is derived from the journals, holds no messages, and
- * has no influence on execution.
+ * has no influence on execution. A bug that blocks a run is listed as a step too, with its message.
  *
  * <p>Before format 10, a record exists only while its step waits for an operator, and has only the
  * names. Readers take the rest from the journal.
@@ -78,7 +78,23 @@ public final class WaitingStepTable {
     }
   }
 
+  /** No branch is forked at position 0. */
+  private static final BranchPath BUG = BranchPath.MAIN.child(0, 0);
+
   private WaitingStepTable() {}
+
+  /** Lists the bug that blocks a run, or none. */
+  public static void setBug(StateWriter writer, RunInfo run, @Nullable WaitingStep bug) {
+    byte[] key = writer.keys.waitingStep(run.run(), BUG);
+    byte[] stored = writer.get(key);
+    if (bug == null) {
+      writer.delete(key);
+    } else {
+      long sinceMs = stored == null ? writer.clockMs() : parse(stored).getSinceMs();
+      writer.put(key, bug.toBuilder().setSinceMs(sinceMs).build().toByteArray());
+    }
+    writer.events.add(new Applied.FailingStepChanged(run, null, true, false));
+  }
 
   /** Whether an attempt gives its step a record, which the run's head must then note. */
   public static boolean isRecorded(Outcome.EffectDone attempt, int format) {
