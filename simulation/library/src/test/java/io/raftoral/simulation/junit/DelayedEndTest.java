@@ -6,98 +6,18 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ChildWorkflow;
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSummary;
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCode;
-import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Operators learn when messages keep a run from ending, or its end holds messages back. */
+/** Operators learn when a run's end holds messages back. */
 class DelayedEndTest {
-  private record Auction(int winner, List<RunWarning> warnings) {}
-
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
     return WorkflowType.of(name, 1, String.class, String.class, code);
-  }
-
-  private static void step(WorkflowContext context, String name, Duration latency) {
-    context
-        .sideEffect(name, Boolean.class, _ -> SimulatedCall.taking(latency).call(() -> true))
-        .withTimeout(ofSeconds(9))
-        .call();
-  }
-
-  /** Sends bid {@code n} in second {@code n}. The auction is meant to close after ten seconds. */
-  private static Auction auction(int lastBid, boolean announcesClosing) {
-    var type =
-        type(
-            "auction",
-            (context, _) -> {
-              AtomicBoolean closed = new AtomicBoolean();
-              AtomicInteger highest = new AtomicInteger();
-              context.onSignal(
-                  "bid",
-                  Integer.class,
-                  bid -> {
-                    if (!closed.get()) {
-                      step(context, "check", ofSeconds(3));
-                      highest.set(bid);
-                    }
-                  });
-              context.sleep(ofSeconds(10));
-              closed.set(true);
-              if (announcesClosing) {
-                step(context, "announce", Duration.ZERO);
-              }
-              return "" + highest.get();
-            });
-    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
-      var run = cluster.start(type, "a", "");
-      try {
-        for (int bid = 0; bid <= lastBid; bid++) {
-          run.signal("bid", bid);
-          cluster.advance(ofSeconds(1));
-        }
-      } catch (RefusedException refused) {
-        assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED);
-      }
-      int winner = Integer.parseInt(run.result());
-      return new Auction(winner, cluster.client().warnings("a", run.describe().summary().run()));
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {60, 300})
-  void aTimerThatMessagesKeepOvertakingIsReported(int lastBid) {
-    Auction auction = auction(lastBid, false);
-
-    assertThat(auction.winner()).isGreaterThan(30);
-    assertThat(auction.warnings())
-        .filteredOn(warning -> warning.message().contains("call a step"))
-        .extracting(RunWarning::kind)
-        .containsExactly(RunWarning.LATE_MESSAGE);
-  }
-
-  @Test
-  void oneFurtherRoundIsNotReported() {
-    assertThat(auction(12, false)).isEqualTo(new Auction(12, List.of()));
-  }
-
-  @Test
-  void aStepAfterTheTimerClosesTheAuctionInTime() {
-    Auction auction = auction(60, true);
-
-    assertThat(auction.winner()).isBetween(9, 12);
-    assertThat(auction.warnings()).isEmpty();
   }
 
   @ParameterizedTest

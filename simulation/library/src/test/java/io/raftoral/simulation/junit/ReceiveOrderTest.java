@@ -109,9 +109,12 @@ class ReceiveOrderTest {
   }
 
   @Test
-  void aRunWithSignalHandlersHandlesItsInboxFirstAndWarns() {
-    assertThat(changeAfterApproval("with a signal handler"))
-        .isEqualTo(new Observed(999_900, null, List.of(RunWarning.CODE)));
+  void aRunWithSignalHandlersKeepsThatOrderToo() {
+    Observed observed = changeAfterApproval("with a signal handler");
+
+    assertThat(observed.approved()).isEqualTo(2_000);
+    assertThat(observed.refusal()).isInstanceOf(UpdateFailedException.class);
+    assertThat(observed.warnings()).isEmpty();
   }
 
   /** Takes the approval only after an hour. */

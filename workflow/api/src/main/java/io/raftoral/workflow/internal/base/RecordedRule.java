@@ -132,6 +132,9 @@ public enum RecordedRule {
   /** Later messages are left to the next run. Protects those that the cleanup handled. */
   MESSAGES_FOLLOW_CONTINUATION(Scope.EDITION, 3),
 
+  /** The run waits for its handlers, as after a return. Protects their cancellation. */
+  CONTINUATIONS_AWAIT_HANDLERS(Scope.JOURNAL, 11),
+
   /** The arguments are matched to the entry method's parameters. Protects the recorded input. */
   MATCHED_CONTINUE_ARGUMENTS(Scope.JOURNAL, 8),
 

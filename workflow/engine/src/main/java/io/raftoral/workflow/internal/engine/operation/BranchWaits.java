@@ -10,6 +10,7 @@ import io.raftoral.workflow.internal.engine.replica.BranchTurn;
 import io.raftoral.workflow.internal.engine.replica.HandlerGate;
 import io.raftoral.workflow.internal.engine.replica.InboxIndex;
 import io.raftoral.workflow.internal.engine.replica.Operation;
+import io.raftoral.workflow.internal.engine.replica.UpdateHold;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
@@ -34,8 +35,8 @@ public final class BranchWaits {
   private final RunContext context;
   private final SignalDispatcher dispatcher;
 
-  /** A signal that a cooperative branch has received since the main branch last resumed. */
-  private volatile @Nullable String receivedByBranch;
+  /** Whether a cooperative branch has received a signal since the main branch last resumed. */
+  private volatile boolean receivedByBranch;
 
   BranchWaits(RunContext context, SignalDispatcher dispatcher) {
     this.context = context;
@@ -177,11 +178,7 @@ public final class BranchWaits {
     boolean overtaken = isOvertaken(branch);
     while (isOvertaken(branch)) {
       branch.journal().clearMessagesFirst();
-      long lastMessage = context.incarnation.host().lastVisibleSignal();
       handleMessagesBeforeEnd();
-      if (context.incarnation.host().lastVisibleSignal() > lastMessage) {
-        context.lastTurn().onLaterMessagesHandled();
-      }
     }
     return overtaken;
   }
@@ -190,7 +187,7 @@ public final class BranchWaits {
     return branch.journal().areMessagesFirst() && branch.path().equals(BranchPath.MAIN);
   }
 
-  /** Waits for the handlers of a run whose code has returned. They receive any cancellation. */
+  /** Waits for the handlers of a run whose code has ended. They receive any cancellation. */
   void awaitHandlers(BooleanSupplier finished) {
     Branch main = context.branch();
     context.lastTurn().onYield(main);
@@ -268,6 +265,8 @@ public final class BranchWaits {
       context.lastTurn().onYield(branch);
       HandlerGate gate = context.incarnation.handlerGate();
       boolean isCleanupWait = purpose != null && gate.beginWait(branch, purpose);
+      UpdateHold hold = context.incarnation.updateHold();
+      boolean needsUpdates = purpose != null && hold.beginWait(branch, purpose);
       Outcome outcome;
       try {
         outcome =
@@ -285,20 +284,26 @@ public final class BranchWaits {
         if (isCleanupWait) {
           gate.endCleanupWait();
         }
+        if (needsUpdates) {
+          hold.endMessageWait(branch);
+        }
       }
-      if (outcome instanceof Outcome.TimerFired) {
-        context.lastTurn().onTimerFired(branch);
+      BranchTurn turn = branch.turn();
+      if (turn != null && (purpose == Operation.Purpose.TIMER || purpose == Operation.Purpose.CHILD)) {
+        context.lastTurn().onEvent(branch, Math.min(turn.dueMs(), event.deadlineMs()));
+      } else if (outcome instanceof Outcome.TimerFired
+          && purpose != Operation.Purpose.RETRY
+          && dispatcher.hasOnlyBacklog(event.deadlineMs(), signal)) {
+        context.lastTurn().keepOrder(branch);
       }
+
       boolean byCondition = isCondition && outcome == null;
       boolean overtaken = handleOvertakingMessages(branch);
-      String received = signalThatResumes(branch, outcome);
-      boolean bySignal = received != null;
-      if (overtaken && received != null && branch.scope().hasHandler(true)) {
-        dispatcher.warnOfMessagesBeforeEnd(received);
-      }
-      if (mayHandleMessagesFirst(branch, bySignal)) {
+      // No later message may overtake a received signal.
+      if (!resumesForSignal(branch, outcome)) {
         context.lastTurn().onResumed(branch);
       }
+
       if (!(overtaken && byCondition)) {
         return outcome;
       }
@@ -306,21 +311,16 @@ public final class BranchWaits {
     return null;
   }
 
-  /** Returns the signal that a wait has received, itself or through the branches that it joins. */
-  private @Nullable String signalThatResumes(Branch branch, @Nullable Outcome outcome) {
-    String own = outcome instanceof Outcome.Received received ? received.entry().name() : null;
+  /** Whether a wait has received a signal, itself or through the branches that it joins. */
+  private boolean resumesForSignal(Branch branch, @Nullable Outcome outcome) {
+    boolean own = outcome instanceof Outcome.Received;
     if (branch.turn() == null || branch.scope().belongsToHandler()) {
       return own;
     }
-    String name = own == null ? receivedByBranch : own;
-    receivedByBranch = branch.path().equals(BranchPath.MAIN) ? null : name;
-    return name;
-  }
 
-  /** Whether messages that overtake the run's end may be handled before a wait returns. */
-  private static boolean mayHandleMessagesFirst(Branch branch, boolean bySignal) {
-    // A signal has been acknowledged, so it must count. An update can still be rejected.
-    return !bySignal || branch.scope().hasHandler(false);
+    boolean received = own || receivedByBranch;
+    receivedByBranch = received && !branch.path().equals(BranchPath.MAIN);
+    return received;
   }
 
   /**
@@ -340,6 +340,10 @@ public final class BranchWaits {
     Branch branch = context.branch();
     BranchTurn turn = branch.turn();
     long sinceMs = branch.journal().operationStartMs();
+    if (turn != null) {
+      turn.forgetDueEvent();
+    }
+
     try {
       boolean evaluated = true;
       while (true) {
@@ -461,11 +465,10 @@ public final class BranchWaits {
         gate.setHeldMessage(held == null ? null : held.name());
       }
       InboxEntry entry = nextSignal();
-      BranchTurn turn = context.branch().turn();
-      Outcome eventOutcome = entry == null || turn != null ? other.poll() : null;
+      Outcome eventOutcome = entry == null || context.info().cooperative() ? other.poll() : null;
       if (eventOutcome != null) {
         entry = entry == null ? storedSignalBefore(eventOutcome) : entry;
-        if (entry != null && turn != null && !turn.isPrecededBy(entry.sequence(), eventOutcome)) {
+        if (entry != null && context.info().cooperative() && !precedes(entry, eventOutcome)) {
           return eventOutcome;
         }
       }
@@ -473,6 +476,12 @@ public final class BranchWaits {
           ? eventOutcome
           : dispatcher.receivedOutcome(
               entry, entry.name().equals(signal) ? type : dispatcher.handlerArgumentType(entry));
+    }
+
+    private boolean precedes(InboxEntry message, Outcome event) {
+      BranchTurn turn = context.branch().turn();
+      long dueMs = turn == null ? other.deadlineMs() : turn.onEventDue(event);
+      return context.incarnation.host().precedes(message.sequence(), message.arrivedMs(), dueMs);
     }
 
     @Override
@@ -490,7 +499,7 @@ public final class BranchWaits {
     }
 
     /**
-     * Returns a signal that must be handled before a child's end, or null. A child's end is read
+     * Returns a signal that may have to be handled before a child's end, or null. A child's end is read
      * from the store, which may hold signals of the same batch that the run has not been notified
      * of yet.
      */

@@ -10,6 +10,7 @@ import io.raftoral.workflow.internal.engine.replica.Ending;
 import io.raftoral.workflow.internal.engine.replica.Incarnation;
 import io.raftoral.workflow.internal.engine.replica.MarkerAnswers;
 import io.raftoral.workflow.internal.engine.replica.Operation;
+import io.raftoral.workflow.internal.engine.replica.UpdateHold;
 import io.raftoral.workflow.internal.engine.replica.WorkLedger.JoinEnd;
 import io.raftoral.workflow.internal.engine.runtime.Invariants;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
@@ -49,6 +50,10 @@ final class CooperativeFork<T extends @Nullable Object> {
   private boolean hasCancelledBranch;
 
   private boolean decidedBeforeParentCancel;
+
+  /** Whether a branch has ended directly after a saga's compensation. */
+  private boolean hasCompensated;
+
   private int decidedBy = ForkJoin.NO_DECIDING_BRANCH;
 
   /** The exception that the parent receives, or null. */
@@ -82,6 +87,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     try {
       context.waits().awaitBranches(open::isEmpty);
       parent.sagas().onJoined(joinEnd());
+      releaseUpdates();
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
@@ -94,6 +100,7 @@ final class CooperativeFork<T extends @Nullable Object> {
       cancelOpenBranches(ForkJoin.HANDLER_FAILED_REASON);
       context.waits().awaitCancelled(open::isEmpty);
       parent.sagas().onJoined(JoinEnd.OTHER);
+      releaseUpdates();
       if (!returnsFirst) {
         throw thrown;
       }
@@ -132,6 +139,18 @@ final class CooperativeFork<T extends @Nullable Object> {
       parent.cancellation().throwIfOwnCancelPending();
     }
     return join == Outcome.Join.ALL ? values : values.subList(decidedBy, decidedBy + 1);
+  }
+
+  /** Lets updates run once the parent's code has seen how the join has ended. */
+  private void releaseUpdates() {
+    UpdateHold hold = context.incarnation.updateHold();
+    if (hasCompensated) {
+      hold.begin(parent);
+    }
+    if (cancelled) {
+      hold.onDecidedJoinEnded(parent);
+      context.lastTurn().onLosersEnded(parent);
+    }
   }
 
   /**
@@ -228,6 +247,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (Invariants.ENABLED) {
       branch.requireTurn().checkIsHolder();
     }
+    hasCompensated |= context.incarnation.updateHold().onBranchEnded(branch);
     open.remove(index);
     itemAnswers.addAll(branch.scope().markerAnswers());
     if (!cancelled) {
@@ -284,6 +304,9 @@ final class CooperativeFork<T extends @Nullable Object> {
   }
 
   private void cancelOpenBranches(String reason) {
+    if (!cancelled) {
+      context.incarnation.updateHold().onJoinDecided(parent);
+    }
     cancelled = true;
     open.values().forEach(branch -> branch.requireTurn().cancel(reason));
   }

@@ -479,7 +479,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
         && context.incarnation.handlerGate().isPreempting()) {
       context.ledger().onStepOvertaken(context.work());
     }
-    context.lastTurn().onResumed(branch);
+    context.lastTurn().onStepEnded(branch);
     return done.result();
   }
 

@@ -72,6 +72,7 @@ public final class HandlerBranches {
         recordFailure(branch, registeringBranch.scope(), thrown);
       }
     }
+    context.signals().onHandlerEnded(name);
     context.incarnation.handlerGate().onHandlerEnded(branch);
   }
 
@@ -175,6 +176,9 @@ public final class HandlerBranches {
       result = this.<T>runCode(code);
     } catch (Throwable thrown) {
       Ending ending = branch.scope().endingOf(thrown);
+      if (thrown instanceof ContinueAsNew continuation && awaitsHandlersToContinue()) {
+        throw finishHandlersBefore(branch, continuation);
+      }
       if (ending.cancelsHandlers() && hasOpenHandlers(branch)) {
         if (ending.isFailure()) {
           context.suspension().check(branch, thrown);
@@ -195,6 +199,7 @@ public final class HandlerBranches {
     if (isMain) {
       branch.incarnation().markMainReturned();
       branch.incarnation().handlerGate().onNormalCode(branch);
+      context.lastTurn().onReturned(branch);
     }
     finishHandlers(branch, isMain);
     throwHandlerFailure(branch, true);
@@ -208,6 +213,41 @@ public final class HandlerBranches {
       finishHandlers(branch, true);
     }
     return result;
+  }
+
+  private boolean awaitsHandlersToContinue() {
+    return context.has(RecordedRule.CONTINUATIONS_AWAIT_HANDLERS);
+  }
+
+  /**
+   * Ends the handlers as a return does. Returns the continuation with which the run ends, which is
+   * a handler's if one has continued since, because its input is newer.
+   */
+  private ContinueAsNew finishHandlersBefore(Branch main, ContinueAsNew continuation) {
+    ContinueAsNew latest = continuation;
+    while (true) {
+      if (main.handlerFailures().takeHandlerFailure(true) instanceof ContinueAsNew later) {
+        latest = later;
+      }
+      if (!hasOpenHandlers(main)) {
+        return latest;
+      }
+
+      BranchTurn turn = main.requireTurn();
+      turn.yieldToOthers();
+      try {
+        if (turn.areChildrenAwaitingConditions()) {
+          cancelHandlers(main);
+        } else {
+          context.waits().awaitHandlers(turn::areChildrenAwaitingConditions);
+        }
+      } catch (ContinueAsNew later) {
+        latest = later;
+      } catch (LimitExceededException _) {
+        // The journal is full, which the next run's is not.
+        cancelHandlers(main);
+      }
+    }
   }
 
   /**
@@ -226,6 +266,9 @@ public final class HandlerBranches {
       try {
         context.waits().awaitHandlers(turn::areChildrenAwaitingConditions);
       } catch (ContinueAsNew | LimitExceededException interrupted) {
+        if (interrupted instanceof ContinueAsNew continuation && awaitsHandlersToContinue()) {
+          throw finishHandlersBefore(branch, continuation);
+        }
         cancelHandlers(branch);
         throw interrupted;
       }

@@ -2,7 +2,6 @@ package io.raftoral.workflow.internal.engine.operation;
 
 import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchJournal;
@@ -26,6 +25,10 @@ import java.util.Set;
  * outcome, is kept with the note {@code messages_first}. Nothing outside has seen the dropped
  * outcomes, because effects, responses and queries all wait for the commit.
  *
+ * <p>An overdue timer or child precedes later messages, so the turn that it has begun is final.
+ * Their handlers run after the code has returned. Only a timeout gives way, because those messages
+ * may be what the code has waited for.
+ *
  * <p>Confined to the holder of the turn. Calls from handlers, and from branches with their own
  * journal, are ignored.
  */
@@ -36,8 +39,8 @@ final class LastTurn {
    */
   private static final int MAX_OVERTAKEN_ENDS = 16;
 
-  /** One round handles the messages that coincide with a timer. Further ones handle later ones. */
-  private static final int REPORTED_OVERTAKEN_ENDS = 2;
+  /** For this long, a message counts as simultaneous with a timer or the end of a child. */
+  private static final long SIMULTANEOUS_MS = 100;
 
   private static final long NONE = 0;
 
@@ -57,11 +60,8 @@ final class LastTurn {
 
   private boolean acceptsMessages;
 
-  /** Whether a timer has fired, and the code has started no wait or side effect since. */
-  private boolean followsTimer;
-
-  /** Whether the round that followed a discarded end has also handled messages that came later. */
-  private boolean handledLaterMessages;
+  /** Whether the code has resumed for an event that later messages must not overtake. */
+  private boolean keepsOrder;
 
   LastTurn(RunEnvironment run) {
     this.run = run;
@@ -86,20 +86,44 @@ final class LastTurn {
   void onYield(Branch branch) {
     if (tracks(branch)) {
       resumedAt = NONE;
-      followsTimer = false;
-      handledLaterMessages = false;
+      keepsOrder = false;
       if (branch.journal().hasBeenActive()) {
         branch.incarnation().host().releaseMessages();
       }
     }
   }
 
-  void onTimerFired(Branch branch) {
-    followsTimer |= tracks(branch);
+  /** Called when a sleep or a child has ended a wait, and was due at {@code dueMs}. */
+  void onEvent(Branch branch, long dueMs) {
+    if (dueMs < run.services().clock().nowMs() - SIMULTANEOUS_MS) {
+      keepOrder(branch);
+    }
   }
 
-  void onLaterMessagesHandled() {
-    handledLaterMessages = true;
+  /** Called when a join is over that has held updates back. They follow its result. */
+  void onLosersEnded(Branch parent) {
+    if (tracks(parent)
+        && parent.scope().hasHandler(true)
+        && run.firstUnclaimed(InboxIndex.Header::update) != null) {
+      resumedAt = NONE;
+      missedAt = NONE;
+    }
+  }
+
+  /** Keeps the run's end from being discarded for the messages that follow this point. */
+  void keepOrder(Branch branch) {
+    if (tracks(branch)) {
+      keepsOrder = true;
+      resumedAt = NONE;
+      missedAt = NONE;
+    }
+  }
+
+  /** Called when the entry method has returned. A late update could no longer count. */
+  void onReturned(Branch main) {
+    if (keepsOrder) {
+      main.incarnation().updateHold().begin(main);
+    }
   }
 
   /** Called if neither the handlers nor a wait for {@code signal}, if any, have found a message. */
@@ -121,9 +145,18 @@ final class LastTurn {
     }
   }
 
+  /** Called when the code resumes after a side effect. */
+  void onStepEnded(Branch branch) {
+    if (tracks(branch) && !branch.cancellation().isOwnCancelPending()) {
+      keepsOrder = false;
+    }
+    onResumed(branch);
+  }
+
   /** Called when the code resumes at a point before which further handlers could have run. */
   void onResumed(Branch branch) {
     if (tracks(branch)
+        && !keepsOrder
         && branch.scope().belongsToMain()
         && !branch.scope().handledNames().isEmpty()) {
       resumedAt = branch.journal().position();
@@ -151,14 +184,6 @@ final class LastTurn {
   /** Appends the end of the run, on condition that no message is pending for it. */
   void produceEnd(Branch main, Outcome.Ended end) {
     BranchJournal journal = main.journal();
-    if (followsTimer
-        && (handledLaterMessages
-            || main.incarnation().host().overtakenEnds() >= REPORTED_OVERTAKEN_ENDS)) {
-      run.warn(
-          RunWarning.LATE_MESSAGE,
-          "messages kept postponing the run's end, so their handlers ran long after its last timer was due, but before the code that follows it;"
-              + " check whether they should have counted. To close in time, set a field after the timer, and then call a step");
-    }
     boolean completes = end.status() == RunStatus.COMPLETED;
     if (!(completes || end.status() == RunStatus.FAILED) || !mayDelayEnd(main)) {
       journal.produceEnd(end, () -> null);

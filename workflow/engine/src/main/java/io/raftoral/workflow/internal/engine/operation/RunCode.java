@@ -183,9 +183,6 @@ public final class RunCode implements RunProgram {
           end.status() == RunStatus.COMPLETED
               && !context.wasCancelled()
               && !branch.incarnation().wasCutShort();
-      if (!continues) {
-        branch.incarnation().handlerGate().warnIfCompensated();
-      }
       if (!end.transfersChildren()) {
         context.children().onRunEnded(completes || continues);
       }

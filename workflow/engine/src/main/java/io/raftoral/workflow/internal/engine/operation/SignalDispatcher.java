@@ -11,6 +11,7 @@ import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchScope;
 import io.raftoral.workflow.internal.engine.replica.BranchTurn;
 import io.raftoral.workflow.internal.engine.replica.ContinueAsNew;
+import io.raftoral.workflow.internal.engine.replica.InboxIndex;
 import io.raftoral.workflow.internal.engine.replica.Incarnation;
 import io.raftoral.workflow.internal.engine.replica.Operation;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
@@ -22,10 +23,13 @@ import io.raftoral.workflow.internal.support.SignalTypes;
 import io.raftoral.workflow.internal.wire.CompletionToken;
 import io.raftoral.workflow.internal.wire.Result;
 import java.lang.reflect.Type;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -45,6 +49,9 @@ public final class SignalDispatcher {
 
   /** The latest message that a handler has accepted; or null. */
   private volatile @Nullable Handled newestHandled;
+
+  /** When a handler last ended, by its name. Confined to the holder of the turn. */
+  private Map<String, Long> lastFinishedMs = Map.of();
 
   private record Handled(long sequence, String name) {}
 
@@ -121,6 +128,11 @@ public final class SignalDispatcher {
     context.scheduler().startHandler(entry.name(), () -> runHandler(entry, tracksOrder));
   }
 
+  void onHandlerEnded(String name) {
+    lastFinishedMs = lastFinishedMs.isEmpty() ? new HashMap<>() : lastFinishedMs;
+    lastFinishedMs.put(name, context.branch().journal().operationStartMs());
+  }
+
   private void runHandler(InboxEntry entry, boolean tracksOrder) {
     BranchScope scope = context.branch().scope();
     BranchScope.Handler handler = scope.handler(entry.name());
@@ -160,11 +172,10 @@ public final class SignalDispatcher {
         Object handlerResult = handler.code().apply(argument);
         if (!scope.cancellation().hasObservedCancel()) {
           context.ledger().onHandlerReturned(context.work());
-          context.incarnation.handlerGate().onHandlerFinished(entry.name());
         }
-        if (entry.update()) {
-          context.incarnation.handlerGate().onUpdateAccepted(entry.name());
-        }
+        // Also if the handler has caught its cancellation, because it may have changed fields since.
+        context.incarnation.handlerGate().onHandlerFinished(entry.name());
+
         returned = new TypedValue(context.payloads(), handler.result(), handlerResult);
         result =
             context.encodeResult(
@@ -410,14 +421,20 @@ public final class SignalDispatcher {
     }
   }
 
-  /** Reports the messages that a run's end has handled before this signal was returned. */
-  void warnOfMessagesBeforeEnd(String signal) {
-    newestHandled = null;
-    context.warn(
-        RunWarning.CODE,
-        "later messages were handled before receive returned the signal \""
-            + signal
-            + "\", so no validator knew of it; check the result. Handle that signal in a handler, and await what it sets");
+  /**
+   * Whether messages are pending, and all are of a kind whose handlers have already run past a
+   * timeout without ending its wait. A steady stream of them could postpone it forever.
+   */
+  boolean hasOnlyBacklog(long deadlineMs, String awaitedSignal) {
+    Predicate<InboxIndex.Header> isBacklog =
+        message -> lastFinishedMs.getOrDefault(message.name(), 0L) > deadlineMs;
+    BranchScope scope = context.branch().scope();
+    return lastFinishedMs.values().stream().anyMatch(timeMs -> timeMs > deadlineMs)
+        && context.firstUnclaimed(isBacklog) != null
+        && context.firstUnclaimed(message ->
+                (scope.isHandled(message.name()) || message.name().equals(awaitedSignal))
+                    && !isBacklog.test(message))
+            == null;
   }
 
   /** Called at a continuation, because the next run cannot tell what this one has handled. */

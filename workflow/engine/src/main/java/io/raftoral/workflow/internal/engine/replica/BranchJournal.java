@@ -579,6 +579,11 @@ public final class BranchJournal {
       boolean mayLinger =
           outcome instanceof Outcome.Assigned
               || outcome instanceof Outcome.EffectDone && !hasIntentEntry && !reader.hasIntent();
+      if (outcome instanceof Outcome.ChildEnded
+          || outcome instanceof Outcome.MessageSent sent && sent.refusal() != null) {
+        host.onStoreAhead();
+      }
+
       EndGuard guard = endGuard == null ? null : endGuard.get();
       if (guard != null) {
         encoded =

@@ -42,8 +42,8 @@ public final class BranchTurn {
    */
   @GuardedByRun private @Nullable Grant grant;
 
-  /** The last message that precedes the event which ends this wait; unlimited until that is due. */
-  private volatile long lastMessageBeforeEvent = Long.MAX_VALUE;
+  /** When the event that ends this wait became due; {@link RunHead#NEVER} until it is found. */
+  private volatile long dueMs = RunHead.NEVER;
 
   /** Whether this branch's thread is evaluating a condition for the scheduler. */
   private boolean evaluating;
@@ -152,6 +152,7 @@ public final class BranchTurn {
     if (branch.scope().isHandler()) {
       turns.onHandlerFinished(this);
     }
+    var _ = branch.incarnation().updateHold().onBranchEnded(branch);
     turns.passOn(this);
     branch.incarnation().removeCooperative(branch);
   }
@@ -413,30 +414,33 @@ public final class BranchTurn {
   }
 
   /**
-   * Whether a message precedes the event that ends this branch's wait. Messages carry no time, so
-   * that applies to all that had arrived when the event was first found due. Reads the store.
+   * Returns when the timer or child that ends this branch's wait became due. An event without a
+   * time, such as an operator's retry, is due when it is first found. Reads the store.
    */
-  public boolean isPrecededBy(long message, Outcome event) {
-    if (lastMessageBeforeEvent == Long.MAX_VALUE) {
-      if (event instanceof Outcome.ChildEnded) {
-        // A child's end is read from the store, which may be ahead of the run's notifications.
-        RunHead head = branch.services().reader().headOrNull(host.info().slot(), host.info().run());
-        lastMessageBeforeEvent = head == null ? message : head.requests().signals();
-      } else if (event instanceof Outcome.TimerFired
-          && !Objects.requireNonNull(waiter).drainsInbox()) {
-        lastMessageBeforeEvent = host.lastVisibleSignal();
-      }
+  public long onEventDue(Outcome event) {
+    EventOrder.Waiter wait = Objects.requireNonNull(waiter);
+    if (wait.drainsInbox()) {
+      return RunHead.NEVER;
     }
-    return message <= lastMessageBeforeEvent;
+
+    long timeMs = Math.min(wait.deadlineMs(), branch.services().clock().nowMs());
+    if (event instanceof Outcome.ChildEnded) {
+      long endedMs = turns.eventOrder().endedMs(wait);
+      timeMs = Math.min(wait.deadlineMs(), endedMs == RunHead.NEVER ? timeMs : endedMs);
+    }
+    timeMs = Math.min(dueMs, timeMs);
+    dueMs = timeMs;
+    return timeMs;
   }
 
-  long lastMessageBeforeEvent() {
-    return lastMessageBeforeEvent;
+  /** The last result of {@link #onEventDue} in the current or latest wait. */
+  public long dueMs() {
+    return dueMs;
   }
 
-  /** Lets all messages that have arrived so far precede the event of the current wait. */
-  void forgetDueEvent() {
-    lastMessageBeforeEvent = Long.MAX_VALUE;
+  /** Called when the code begins a wait. */
+  public void forgetDueEvent() {
+    dueMs = RunHead.NEVER;
   }
 
   /** Whether a signal that several branches await may go to this one. */
@@ -466,7 +470,6 @@ public final class BranchTurn {
    * cancellation instead.
    */
   public void resumeAfterWait() {
-    forgetDueEvent();
     boolean wasCancelled = branch.cancellation().isOwnCancelPending();
     resume();
     if (!wasCancelled && !branch.cancellation().isPursuing()) {

@@ -41,7 +41,7 @@ public enum Ending {
     };
   }
 
-  /** Whether the branch cancels its open handlers. Their changes could no longer reach a result. */
+  /** Whether the branch cancels its open handlers, unless a continuation awaits them first. */
   public boolean cancelsHandlers() {
     return switch (this) {
       case FAILED, CANCELLED, CONTINUED, PREEMPTED -> true;

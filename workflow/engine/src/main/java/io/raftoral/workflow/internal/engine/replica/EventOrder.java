@@ -1,31 +1,34 @@
 package io.raftoral.workflow.internal.engine.replica;
 
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.internal.engine.replica.InboxIndex.Header;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.RunHead;
-import java.util.Comparator;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
+import io.raftoral.workflow.internal.engine.state.store.StateReader;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which event the owner of a cooperative run records first if several are due, as after an
- * outage. Messages come first, in arrival order, and timers fire in the order of their deadlines.
- * Otherwise a timeout could win against the signal that arrived in time. An event does not wait for
- * messages that arrive after it is due. An update follows the cancellation of a race's losers, so
- * that its validator sees what the code does with the winner's result. Replay follows the journal,
- * so this order is not part of the format.
+ * outage or behind slow handlers. Events take effect in the order of the log: a message has the
+ * time of its arrival, a timer its deadline, and a child the time of its end. A message wins a tie,
+ * and one that no branch accepts delays nothing. It follows the cancellation of a race's waiting
+ * losers, so that the winner takes effect first. Replay follows the journal, so this order is not
+ * part of the format.
  *
  * <p>An event wakes only the branch that is next, so its cost does not depend on how many wait.
  */
@@ -49,28 +52,67 @@ final class EventOrder {
   /** The waits that a cancellation is about to end, whatever else happens. */
   @GuardedByRun private final SequencedSet<BranchTurn> losers = new LinkedHashSet<>(2);
 
-  @GuardedByRun private final NavigableSet<Waiter> timers = new TreeSet<>(Waiter.BY_DEADLINE);
+  /** The branches whose message follows the event of another branch, which will wake them. */
+  @GuardedByRun private final Set<BranchTurn> following = new HashSet<>(2);
+
+  /** The waits for a timer, or for a child that is known to have ended. */
+  @GuardedByRun private final NavigableMap<Due, Waiter> events = new TreeMap<>();
+
+  /** The waits for a child, by its workflow ID. */
+  @GuardedByRun private final Map<String, Waiter> children = new HashMap<>(2);
+
+  /** The waits whose child may have ended since the store was last asked. */
+  @GuardedByRun private final SequencedSet<Waiter> unchecked = new LinkedHashSet<>(2);
+
   @GuardedByRun private long nextSequence;
 
-  /** A branch and the operation in which it waits. */
-  record Waiter(BranchTurn turn, Operation operation, long sequence) {
-    private static final Comparator<Waiter> BY_DEADLINE =
-        Comparator.comparingLong(Waiter::deadlineMs).thenComparingLong(Waiter::sequence);
+  /** When a wait's event is due. Ties are in the order of the waits. */
+  private record Due(long timeMs, long sequence) implements Comparable<Due> {
+    @Override
+    public int compareTo(Due other) {
+      return timeMs == other.timeMs
+          ? Long.compare(sequence, other.sequence)
+          : Long.compare(timeMs, other.timeMs);
+    }
+  }
 
-    private long deadlineMs() {
+  /** A branch and the operation in which it waits. */
+  static final class Waiter {
+    private final BranchTurn turn;
+    private final Operation operation;
+
+    /** Its key in {@link #events}, unless the time is {@link RunHead#NEVER}. */
+    @GuardedByRun private Due due;
+
+    private Waiter(BranchTurn turn, Operation operation, long sequence) {
+      this.turn = turn;
+      this.operation = operation;
+      due = new Due(RunHead.NEVER, sequence);
+    }
+
+    Operation operation() {
+      return operation;
+    }
+
+    long deadlineMs() {
       return operation instanceof Operation.Wait wait ? wait.span().untilMs() : RunHead.NEVER;
     }
 
-    /** Whether this is the engine's wait for an empty inbox, whose timer has always been due. */
+    /** Whether this is the engine's wait for an empty inbox, whose timer follows every message. */
     boolean drainsInbox() {
       return deadlineMs() == 0;
     }
 
     /** False for the waits that may defer a cancellation until messages have been handled. */
     private boolean endsOnCancel() {
-      return operation instanceof Operation.Wait wait
-          && wait.purpose() != Operation.Purpose.CHILD
-          && !drainsInbox();
+      return operation instanceof Operation.Wait && child().isEmpty() && !drainsInbox();
+    }
+
+    /** The workflow ID of the awaited child, or empty. */
+    private String child() {
+      return operation instanceof Operation.Wait wait && wait.purpose() == Operation.Purpose.CHILD
+          ? wait.name()
+          : "";
     }
 
     /** The signal that ends the wait, or empty. */
@@ -108,8 +150,12 @@ final class EventOrder {
       if (operation.signals().size() > (receives ? 1 : 0)) {
         dispatchers.put(turn, waiter);
       }
-      if (waiter.deadlineMs() != RunHead.NEVER) {
-        timers.add(waiter);
+      if (!waiter.drainsInbox()) {
+        advance(waiter, waiter.deadlineMs());
+      }
+      if (!waiter.child().isEmpty()) {
+        children.putIfAbsent(waiter.child(), waiter);
+        unchecked.add(waiter);
       }
       noteIfCancelled(waiter);
       return waiter;
@@ -126,13 +172,74 @@ final class EventOrder {
     }
   }
 
+  /** Requires the lock. */
+  private void advance(Waiter waiter, long dueMs) {
+    if (dueMs < waiter.due.timeMs) {
+      events.remove(waiter.due);
+      waiter.due = new Due(dueMs, waiter.due.sequence);
+      events.put(waiter.due, waiter);
+    }
+  }
+
+  /** Requires the lock. */
+  void onChildEnded(String child) {
+    Waiter waiter = children.get(child);
+    if (waiter != null) {
+      unchecked.add(waiter);
+    }
+  }
+
+  /** Finds the children that have ended, even if their branches have yet to notice. */
+  private void checkChildren() {
+    while (true) {
+      Waiter waiter;
+      try (ShortLock _ = host.hold()) {
+        if (unchecked.isEmpty()) {
+          return;
+        }
+        waiter = unchecked.removeFirst();
+      }
+
+      long endedMs = endedMs(waiter);
+      try (ShortLock _ = host.hold()) {
+        advance(waiter, endedMs);
+      }
+    }
+  }
+
+  /** When the awaited child has ended; {@link RunHead#NEVER} if unknown. Reads the store. */
+  long endedMs(Waiter waiter) {
+    StateReader reader = waiter.turn.branch().services().reader();
+    RunInfo child = reader.info(waiter.child());
+    // The ID may still belong to an earlier child, which a start in flight is about to replace.
+    RunHead head =
+        child == null
+                || child.origin().parent() != host.info().family()
+                || reader.isChildFromBeforeRestart(host.info(), child)
+            ? null
+            : reader.headOrNull(child.slot(), child.run());
+    return head != null && head.status().ended() && head.status() != RunStatus.CONTINUED_AS_NEW
+        ? head.endedMs()
+        : RunHead.NEVER;
+  }
+
+  /** Wakes the branches that may start a handler. Requires the lock. */
+  void wakeDispatchers() {
+    if (host.isActive()) {
+      dispatchers.keySet().forEach(BranchTurn::pollAgain);
+    }
+  }
+
   void remove(Waiter waiter) {
     try (ShortLock _ = host.hold()) {
       dispatchers.remove(waiter.turn);
       postponed.remove(waiter.turn);
       overdue.remove(waiter.turn);
+      following.remove(waiter.turn);
       losers.remove(waiter.turn);
-      timers.remove(waiter);
+      events.remove(waiter.due);
+      children.remove(waiter.child(), waiter);
+      unchecked.remove(waiter);
       SequencedMap<BranchTurn, Waiter> queue = receivers.get(waiter.signal());
       if (queue != null) {
         queue.remove(waiter.turn);
@@ -200,13 +307,12 @@ final class EventOrder {
     }
     while (exclusive == null
         && !overdue.isEmpty()
-        && overdue.getFirst().lastMessageBeforeEvent() < oldest.sequence()) {
+        && !precedes(oldest, overdue.getFirst().dueMs())) {
       overdue.removeFirst().pollAgain();
     }
-    // A loser wakes the branches that follow it.
-    boolean followsLoser = oldest.update() && exclusive == null && !losers.isEmpty();
-    if (!followsLoser && oldest.sequence() <= host.lastVisibleSignal()) {
-      Objects.requireNonNull(listener(oldest, competes)).pollAgain();
+    BranchTurn listener = Objects.requireNonNull(listener(oldest, competes));
+    if (oldest.sequence() <= host.lastVisibleSignal() && !following.contains(listener)) {
+      listener.pollAgain();
     }
   }
 
@@ -219,7 +325,7 @@ final class EventOrder {
   private void postpone(Waiter waiter) {
     try (ShortLock _ = host.hold()) {
       postponed.add(waiter.turn);
-      if (waiter.turn.lastMessageBeforeEvent() != Long.MAX_VALUE) {
+      if (waiter.turn.dueMs() != RunHead.NEVER && waiter.operation instanceof Operation.Wait) {
         overdue.add(waiter.turn);
       }
     }
@@ -227,7 +333,7 @@ final class EventOrder {
 
   /**
    * Returns the branch whose event must be recorded first, or null if there is none. That is the
-   * waiter's own branch if it has to poll again. A waiter that does not follow a timer is postponed
+   * waiter's own branch if it has to poll again. A waiter that follows a message is postponed
    * until {@link #wakeNext}. Reads the store.
    *
    * @param exclusive the handler that currently keeps other branches from running, or null. Its own
@@ -236,6 +342,7 @@ final class EventOrder {
   @Nullable BranchTurn predecessor(Waiter waiter, Outcome event, @Nullable BranchTurn exclusive) {
     try (ShortLock _ = host.hold()) {
       postponed.remove(waiter.turn);
+      following.remove(waiter.turn);
     }
     if (event instanceof Outcome.Cancelled) {
       return null;
@@ -245,46 +352,36 @@ final class EventOrder {
       postpone(waiter);
       return exclusive;
     }
-    if (event instanceof Outcome.Received received && received.entry().update()) {
-      try (ShortLock _ = host.hold()) {
-        if (exclusive == null && !losers.isEmpty()) {
-          return losers.getFirst();
-        }
-      }
-    }
     Predicate<Waiter> competes = other -> !inExclusiveHandler || other.turn.handler() == exclusive;
     Header oldest = oldestMessage(event, competes);
-    if (oldest != null
-        && !(event instanceof Outcome.Received)
-        && !waiter.turn.isPrecededBy(oldest.sequence(), event)) {
-      if (event instanceof Outcome.TimerFired fired
-          && earlierTimer(waiter, fired.atMs(), competes) != null
-          && listener(oldest, competes) == waiter.turn
-          && delaysAnEvent(oldest)) {
-        // The earlier timer may have been found due later, and wait for this branch's message.
-        waiter.turn.forgetDueEvent();
-        return waiter.turn;
-      }
-      oldest = null;
-    }
     BranchTurn listener = oldest == null ? null : listener(oldest, competes);
-    if (event instanceof Outcome.Received received
-        && (oldest == null
-            || listener == waiter.turn && oldest.sequence() == received.entry().sequence())) {
-      return null;
+    if (event instanceof Outcome.Received received) {
+      if (oldest == null) {
+        return null;
+      }
+      if (listener == waiter.turn && oldest.sequence() == received.entry().sequence()) {
+        return eventBefore(oldest, waiter, competes);
+      }
+    } else {
+      long dueMs = waiter.turn.onEventDue(event);
+      if (oldest == null || !precedes(oldest, dueMs)) {
+        return waiter.drainsInbox() ? null : eventBefore(dueAt(waiter, dueMs), competes);
+      }
     }
+
     if (listener != null) {
       postpone(waiter);
     }
-    return listener == null && event instanceof Outcome.TimerFired fired
-        ? earlierTimer(waiter, fired.atMs(), competes)
-        : listener;
+    return listener;
   }
 
-  private boolean delaysAnEvent(Header message) {
+  private boolean precedes(Header message, long dueMs) {
+    return host.precedes(message.sequence(), message.arrivedMs(), dueMs);
+  }
+
+  private Due dueAt(Waiter waiter, long dueMs) {
     try (ShortLock _ = host.hold()) {
-      return postponed.stream()
-          .anyMatch(each -> message.sequence() <= each.lastMessageBeforeEvent());
+      return new Due(dueMs, waiter.due.sequence);
     }
   }
 
@@ -312,7 +409,7 @@ final class EventOrder {
       Map<BranchTurn, Waiter> queue = message.update() ? null : receivers.get(message.name());
       if (queue != null) {
         for (Waiter each : queue.values()) {
-          if (competes.test(each) && (oldest == null || each.sequence < oldest.sequence)) {
+          if (competes.test(each) && (oldest == null || each.due.sequence < oldest.due.sequence)) {
             return each.turn;
           }
         }
@@ -321,23 +418,35 @@ final class EventOrder {
     }
   }
 
-  private @Nullable BranchTurn earlierTimer(
-      Waiter waiter, long firedMs, Predicate<Waiter> competes) {
+  private @Nullable BranchTurn eventBefore(
+      Header message, Waiter listener, Predicate<Waiter> competes) {
+    // A timer that this node's clock has not reached could not fire.
+    long untilMs = Math.min(message.arrivedMs(), listener.turn.branch().services().clock().nowMs());
+    BranchTurn earlier = precedes(message, 0) ? null : eventBefore(new Due(untilMs, -1), competes);
     try (ShortLock _ = host.hold()) {
-      if (firedMs < waiter.deadlineMs()) {
-        // An operator has ended a backoff, which only the timers that are due precede.
-        return timers.stream()
-            .takeWhile(each -> each.deadlineMs() <= firedMs)
-            .filter(competes)
-            .findFirst()
-            .map(Waiter::turn)
-            .orElse(null);
+      if (earlier == null && listener.turn.turns().exclusive() == null && !losers.isEmpty()) {
+        earlier = losers.getFirst();
       }
-      Waiter earlier = timers.lower(waiter);
-      while (earlier != null && !competes.test(earlier)) {
-        earlier = timers.lower(earlier);
+      if (earlier != null) {
+        following.add(listener.turn);
       }
-      return earlier == null ? null : earlier.turn;
+      return earlier;
+    }
+  }
+
+  /** Returns the competing branch whose timer or child is the last before this time, or null. */
+  private @Nullable BranchTurn eventBefore(Due due, Predicate<Waiter> competes) {
+    checkChildren();
+    try (ShortLock _ = host.hold()) {
+      for (Waiter earlier : events.headMap(due, false).descendingMap().values()) {
+        if (competes.test(earlier)) {
+          if (postponed.contains(earlier.turn)) {
+            earlier.turn.pollAgain();
+          }
+          return earlier.turn;
+        }
+      }
+      return null;
     }
   }
 }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps handlers from changing state that the next run's input can no longer reflect.
  *
- * <p>{@code continueAsNew} fixes that input, but {@code finally} blocks and compensations still
- * run. The call therefore cancels the open handlers and <i>closes</i> the gate: messages stay in
- * the inbox, which the next run inherits. Two exceptions keep the run from hanging:
+ * <p>{@code continueAsNew} fixes that input, but {@code finally} blocks, compensations and open
+ * handlers still run. The call therefore <i>closes</i> the gate: further messages stay in the
+ * inbox, which the next run inherits. Two exceptions keep the run from hanging:
  *
  * <ul>
  *   <li>Handlers start while cleanup waits for a condition, which one of them may have to fulfil.
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HandlerGate {
   /** Cleanup that sleeps this often is polling for a condition. */
-  private static final int POLLING_SLEEPS = 100;
+  static final int POLLING_SLEEPS = 100;
 
   private final Incarnation incarnation;
 
@@ -40,14 +40,8 @@ public final class HandlerGate {
   private final AtomicLong finishedHandlers = new AtomicLong();
   private volatile String lastHandler = "";
 
-  /** An update that was handled while the main code compensated, if that has not waited since. */
-  private volatile @Nullable String handledWhileCompensating;
-
   /** The oldest message that was last found behind the closed gate, or null. */
   private volatile @Nullable String heldMessage;
-
-  /** Whether a saga of the main code has begun to compensate for the run's cancellation. */
-  private volatile boolean compensatesCancel;
 
   HandlerGate(Incarnation incarnation) {
     this.incarnation = incarnation;
@@ -126,7 +120,9 @@ public final class HandlerGate {
         && closes()
         && !scope.answersUpdate
         && (unwinding == null || !scope.isHandler())) {
-      main.cancelHandlersExcept(caller);
+      if (!incarnation.host().info().has(RecordedRule.CONTINUATIONS_AWAIT_HANDLERS)) {
+        main.cancelHandlersExcept(caller);
+      }
       setUnwinding(caller);
     }
     return finishedHandlers.get();
@@ -136,19 +132,6 @@ public final class HandlerGate {
   public void onHandlerFinished(String name) {
     lastHandler = name;
     finishedHandlers.incrementAndGet();
-  }
-
-  void onCompensating(Branch branch) {
-    if (incarnation.wasCutShort() && !branch.scope().belongsToHandler()) {
-      compensatesCancel = true;
-    }
-  }
-
-  /** Called when an update has succeeded, which its caller learns. */
-  public void onUpdateAccepted(String name) {
-    if (!isCleanupWaiting() && (compensatesCancel || main().sagas().hasOwnCompensation())) {
-      handledWhileCompensating = name;
-    }
   }
 
   /**
@@ -173,9 +156,6 @@ public final class HandlerGate {
     }
     BranchCancellation cancellation = branch.cancellation();
     if (!cancellation.isShielded()) {
-      if (!branch.scope().belongsToHandler() && !compensatesCancel) {
-        handledWhileCompensating = null;
-      }
       if (!cancellation.isOwnCancelPending()) {
         onNormalCode(branch);
       }
@@ -217,26 +197,10 @@ public final class HandlerGate {
     if (finishedHandlers.get() > continuation.reflectedHandlers()) {
       incarnation.warn(
           RunWarning.LATE_MESSAGE,
-          "message "
+          "the handler of message "
               + lastHandler
-              + " was handled after continueAsNew was called, so the next run's input does not reflect it;"
+              + " finished after continueAsNew was called, so the next run's input lacks what it has changed since;"
               + " clean up first, await Workflow.handlersFinished(), and then continue as new in the entry method");
-    }
-  }
-
-  /**
-   * Reports an update that came too late for a saga whose failure or cancellation has ended the
-   * run.
-   */
-  public void warnIfCompensated() {
-    String name = handledWhileCompensating;
-    if (name != null) {
-      incarnation.warn(
-          RunWarning.LATE_MESSAGE,
-          "update "
-              + name
-              + " was handled while a saga was compensating, and the run then ended; check what its caller was told."
-              + " Set a field in a finally block inside the saga, and check it in the update's validator");
     }
   }
 

@@ -35,7 +35,8 @@ public record IdleState(
   public static @Nullable IdleState prepareToSleep(
       RunHost host, RunServices services, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
-      if (host.residency().hasEvictedSteps()) {
+      // Only a replica can withdraw the report of a bug.
+      if (host.residency().hasEvictedSteps() || host.requests().steps().hasBug()) {
         return null;
       }
       IdleWait evicted = host.residency().idleWait();

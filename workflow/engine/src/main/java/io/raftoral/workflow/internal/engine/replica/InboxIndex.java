@@ -11,14 +11,17 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Indexes by name the messages in a run's inbox that no branch of an incarnation has claimed, so
- * that a branch finds its message without reading the others. Values stay in the store.
+ * that a branch finds its message without reading the others. Values stay in the store. Updates are
+ * invisible during an {@link UpdateHold}.
  *
  * <p>Thread-safe. Unless stated otherwise, methods read the store, so the caller must not hold the
  * run's lock.
@@ -27,13 +30,19 @@ public final class InboxIndex {
   /** The estimated size of a message whose name no other has, such as a completion's response. */
   private static final long MESSAGE_BYTES = 256;
 
-  /** A signal or update without its value. Filters must not depend on the sequence number. */
-  public record Header(long sequence, String name, boolean update) {}
+  /**
+   * A signal or update without its value. Filters must depend only on its name and kind.
+   *
+   * @param arrivedMs its time on the group's clock, which never decreases along the inbox
+   */
+  public record Header(long sequence, String name, boolean update, long arrivedMs) {}
 
   private final RunInfo info;
   private final RunLock lock;
   private final LongConsumer chargeBytes;
   private final StateReader reader;
+  private final BooleanSupplier holdsUpdates;
+  private final ToLongFunction<InboxEntry> arrivalTime;
 
   @GuardedByRun private final Map<String, Deque<Header>> signals = new HashMap<>();
   @GuardedByRun private final Map<String, Deque<Header>> updates = new HashMap<>();
@@ -43,6 +52,7 @@ public final class InboxIndex {
 
   @GuardedByRun private long indexedThrough;
   @GuardedByRun private long lastClaimed;
+  @GuardedByRun private long lastArrivedMs;
 
   /** Increases with each {@link #reset}, which invalidates the scans in progress. */
   @GuardedByRun private int generation;
@@ -51,7 +61,10 @@ public final class InboxIndex {
   @GuardedByRun private int chargedSize;
 
   InboxIndex(
-      RunInfo info, RunLock lock, StateReader reader, long firstSignal, LongConsumer chargeBytes) {
+      RunInfo info, RunLock lock, StateReader reader, long firstSignal, LongConsumer chargeBytes,
+      BooleanSupplier holdsUpdates, ToLongFunction<InboxEntry> arrivalTime) {
+    this.holdsUpdates = holdsUpdates;
+    this.arrivalTime = arrivalTime;
     this.info = info;
     this.lock = lock;
     this.reader = reader;
@@ -87,7 +100,7 @@ public final class InboxIndex {
               ? scan.newest
               : reader.findSignal(info, found.sequence, found.sequence, _ -> true);
       if (entry != null) {
-        return entry;
+        return entry.withArrivedMs(found.arrivedMs);
       }
       // Another branch or owner has received it.
       try (ShortLock _ = lock.hold()) {
@@ -107,7 +120,7 @@ public final class InboxIndex {
   @Nullable Header peek(Predicate<Header> filter) {
     try (ShortLock _ = lock.hold()) {
       for (Header head : heads.values()) {
-        if (filter.test(head)) {
+        if (!isHeld(head.update) && filter.test(head)) {
           return head;
         }
       }
@@ -119,10 +132,15 @@ public final class InboxIndex {
     try (ShortLock _ = lock.hold()) {
       Header oldest = null;
       for (String name : names) {
-        oldest = older(older(oldest, signals.get(name), filter), updates.get(name), filter);
+        oldest = older(oldest, signals.get(name), filter);
+        oldest = isHeld(true) ? oldest : older(oldest, updates.get(name), filter);
       }
       return oldest;
     }
+  }
+
+  private boolean isHeld(boolean isUpdate) {
+    return isUpdate && holdsUpdates.getAsBoolean();
   }
 
   private static @Nullable Header older(
@@ -133,12 +151,13 @@ public final class InboxIndex {
         : oldest;
   }
 
-  /** Claims a message for an active branch. Returns false if another has received it. */
+  /** Claims a message for an active branch. Returns false if it is held, or already received. */
   public boolean tryClaim(InboxEntry entry) {
     var _ = catchUp(entry.sequence());
     try (ShortLock _ = lock.hold()) {
       lastClaimed = Math.max(lastClaimed, entry.sequence());
-      return remove(new Header(entry.sequence(), entry.name(), entry.update()));
+      return !isHeld(entry.update())
+          && remove(new Header(entry.sequence(), entry.name(), entry.update(), entry.arrivedMs()));
     }
   }
 
@@ -160,6 +179,7 @@ public final class InboxIndex {
     updates.clear();
     heads.clear();
     size = 0;
+    lastArrivedMs = 0;
   }
 
   /** Indexes the stored messages up to {@code last}, which is {@link Long#MAX_VALUE} for all. */
@@ -203,7 +223,8 @@ public final class InboxIndex {
         if (startGeneration != generation || entry.sequence() <= indexedThrough) {
           return false;
         }
-        Header header = new Header(entry.sequence(), entry.name(), entry.update());
+        lastArrivedMs = Math.max(lastArrivedMs, arrivalTime.applyAsLong(entry));
+        Header header = new Header(entry.sequence(), entry.name(), entry.update(), lastArrivedMs);
         Deque<Header> queue = queues(header).computeIfAbsent(header.name, _ -> new ArrayDeque<>(1));
         if (queue.isEmpty()) {
           heads.put(header.sequence, header);
@@ -219,7 +240,12 @@ public final class InboxIndex {
 
   private boolean remove(Header header) {
     Deque<Header> queue = queues(header).get(header.name);
-    if (queue == null || !queue.remove(header)) {
+    // The message is nearly always the first one. Its time may have changed in a reset.
+    Header indexed =
+        queue == null
+            ? null
+            : queue.stream().filter(each -> each.sequence == header.sequence).findFirst().orElse(null);
+    if (queue == null || indexed == null || !queue.remove(indexed)) {
       return false;
     }
     size--;

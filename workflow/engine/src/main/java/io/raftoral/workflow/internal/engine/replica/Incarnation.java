@@ -7,11 +7,13 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.base.Texts;
 import io.raftoral.workflow.internal.engine.runtime.Invariants;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.internal.engine.state.model.RunHead.BranchHead;
 import java.util.Collection;
 import java.util.HashMap;
@@ -131,6 +133,10 @@ public final class Incarnation {
    */
   private volatile boolean cutShort;
 
+  /** The sequence number of the last message that preceded this incarnation, or its activation. */
+  @GuardedByRun private long waitingMessages;
+
+  private final UpdateHold updateHold;
   private final WorkLedger ledger;
   private final Suspension suspension;
 
@@ -141,6 +147,8 @@ public final class Incarnation {
     guard = new ReplayGuard(this, host.info(), services);
     ledger = new WorkLedger(new LedgerJournal(), services.reader(), host.info());
     suspension = new Suspension(host);
+    updateHold = new UpdateHold(host);
+    waitingMessages = host.requests().signals();
     execution = host.code().newExecution(this, host);
   }
 
@@ -161,6 +169,10 @@ public final class Incarnation {
 
   public Suspension suspension() {
     return suspension;
+  }
+
+  public UpdateHold updateHold() {
+    return updateHold;
   }
 
   public ReplayGuard guard() {
@@ -333,6 +345,7 @@ public final class Incarnation {
    * timeout.
    */
   void openSaga(Branch branch) {
+    updateHold.onCarryingOn(branch);
     branch.parkUntil(() -> {
       boolean allowed = host.allowsSaga();
       if (allowed) {
@@ -368,10 +381,22 @@ public final class Incarnation {
       if (inbox == null) {
         inbox =
             new InboxIndex(
-                host.info(), host::hold, services.reader(), host.firstSignal(), this::chargeBytes);
+                host.info(), host::hold, services.reader(), host.firstSignal(), this::chargeBytes,
+                updateHold::isActive, this::arrivalMs);
       }
       return inbox;
     }
+  }
+
+  /**
+   * A message without a stored time precedes all events if it was waiting for this incarnation, and
+   * otherwise arrives when it is first seen. Requires the lock.
+   */
+  private long arrivalMs(InboxEntry message) {
+    // Older runs cannot take their end back if a late message fulfils their condition.
+    return message.arrivedMs() != 0 && host.info().has(RecordedRule.END_OF_RUN_MESSAGES)
+        ? message.arrivedMs()
+        : message.sequence() <= waitingMessages ? 0 : services.clock().nowMs();
   }
 
   /**
@@ -637,6 +662,7 @@ public final class Incarnation {
     if (currentAuthor == null) {
       currentAuthor = new Author(host.activeEpoch(), number);
       author = currentAuthor;
+      waitingMessages = host.requests().signals();
       if (inbox != null) {
         inbox.reset();
       }
@@ -680,6 +706,11 @@ public final class Incarnation {
 
   /** Wakes the branches that wait for a child that has ended. */
   void onChildEnded(String child) {
+    BranchTurn turn = Objects.requireNonNull(main).turn();
+    if (turn != null) {
+      turn.turns().eventOrder().onChildEnded(child);
+    }
+
     Set<Branch> waiting = waitingForChild.isEmpty() ? null : waitingForChild.remove(child);
     if (waiting != null) {
       waiting.forEach(Branch::pollAgain);

@@ -133,6 +133,9 @@ public final class RunHost implements GuardedRun {
   /** How often a message has overtaken the run's end since its code last continued. */
   @GuardedByRun private int overtakenEnds;
 
+  /** The last message that has made the applier discard the run's end. Written under the lock. */
+  private volatile long lastOvertakingMessage;
+
   /** Null unless the replay of a format 6 journal has had a mismatch. Written under the lock. */
   private volatile @Nullable ValueCheckChoice valueChecks;
 
@@ -595,6 +598,7 @@ public final class RunHost implements GuardedRun {
         current.onProposalApplied(path, position);
         if (reason == Applied.RejectionReason.MESSAGE_PENDING) {
           overtakenEnds++;
+          lastOvertakingMessage = requests.signals();
           holdMessages();
         }
         discardAndRebuild("a proposal was rejected (" + reason + ")");
@@ -1065,6 +1069,19 @@ public final class RunHost implements GuardedRun {
   /** The sequence number up to which the threads may take messages. The store may have more. */
   public long lastVisibleSignal() {
     return signalCountCurrent ? requests.signals() : Long.MAX_VALUE;
+  }
+
+  /**
+   * Called when a thread has found another run's end in the store. That run's last signals may be
+   * there too, before this one is notified of them.
+   */
+  void onStoreAhead() {
+    signalCountCurrent = false;
+  }
+
+  /** Whether a message goes before a timer or a child's end that became due at {@code dueMs}. */
+  public boolean precedes(long message, long arrivedMs, long dueMs) {
+    return arrivedMs <= dueMs || message <= lastOvertakingMessage;
   }
 
   /** On the owner, delays further messages until the run ends or {@link #releaseMessages}. */

@@ -120,7 +120,13 @@ public final class Settlement {
   }
 
   private boolean hasEarlierMessage(Set<String> names) {
-    return reader.findSignal(host.info(), 1, lastMessage, entry -> names.contains(entry.name()))
+    Incarnation current = host.incarnation();
+    boolean holdsUpdates = current != null && current.updateHold().isActive();
+    return reader.findSignal(
+            host.info(),
+            1,
+            lastMessage,
+            entry -> names.contains(entry.name()) && !(holdsUpdates && entry.update()))
         != null;
   }
 

@@ -263,7 +263,7 @@ public final class Signals {
       status = Applied.RequestStatus.FULL;
     } else {
       writer.recordChangeAndWake(run);
-      deliver(
+      deliverNew(
           run,
           new InboxEntry(
               0, s.requestId(), s.name(), s.value(), s.update(), s.strict(), s.validated()));
@@ -354,11 +354,22 @@ public final class Signals {
     }
     String requestId = WORKFLOW_REQUEST + sender.info.run() + "/" + position;
     writer.recordChangeAndWake(run);
-    deliver(
+    deliverNew(
         run,
         new InboxEntry(
             0, requestId, message.signal(), message.value(), false, false, message.validated()));
     writer.events.add(new Applied.RequestsChanged(run.info, run.asks(), message.signal()));
+  }
+
+  /**
+   * Delivers a message with its time, which orders it among timers and the ends of children. During
+   * a restore's hold, messages are resent, so they get none, and precede overdue timers.
+   */
+  private void deliverNew(OpenRun run, InboxEntry entry) {
+    boolean hasTime =
+        writer.meta.format() >= Format.ELEVENTH
+            && !writer.isHeld(writer.recovery, run.info.workflowId());
+    deliver(run, hasTime ? entry.withArrivedMs(writer.clockMs()) : entry);
   }
 
   /** Appends a signal to the run's inbox under the next sequence number. */

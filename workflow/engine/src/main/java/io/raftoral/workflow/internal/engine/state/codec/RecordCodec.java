@@ -424,6 +424,7 @@ public final class RecordCodec {
         .setUpdate(entry.update())
         .setStrict(entry.strict())
         .setValidated(entry.validated())
+        .setArrivedMs(entry.arrivedMs())
         .build();
   }
 
@@ -439,7 +440,8 @@ public final class RecordCodec {
         record.getValue().toByteArray(),
         record.getUpdate(),
         record.getStrict(),
-        record.getValidated());
+        record.getValidated(),
+        record.getArrivedMs());
   }
 
   /**

@@ -80,6 +80,7 @@ public sealed interface Outcome {
    * @param strict whether the run ignores a value with a field that its type does not declare
    * @param validated whether the node that accepted the signal could decode it. If so, a build that
    *     cannot decode the signal must not ignore it
+   * @param arrivedMs when it entered the inbox, on the group's clock; 0 if that is not stored
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record InboxEntry(
@@ -89,10 +90,27 @@ public sealed interface Outcome {
       byte[] value,
       boolean update,
       boolean strict,
-      boolean validated) {
+      boolean validated,
+      long arrivedMs) {
+    /** Creates an entry without a time. */
+    public InboxEntry(
+        long sequence,
+        String requestId,
+        String name,
+        byte[] value,
+        boolean update,
+        boolean strict,
+        boolean validated) {
+      this(sequence, requestId, name, value, update, strict, validated, 0);
+    }
+
+    public InboxEntry withArrivedMs(long timeMs) {
+      return new InboxEntry(sequence, requestId, name, value, update, strict, validated, timeMs);
+    }
+
     /** Returns a copy with another encoding of the same value. */
     public InboxEntry withValue(byte[] changed) {
-      return new InboxEntry(sequence, requestId, name, changed, update, strict, validated);
+      return new InboxEntry(sequence, requestId, name, changed, update, strict, validated, arrivedMs);
     }
 
     /** Creates an entry that is neither strict nor validated. */

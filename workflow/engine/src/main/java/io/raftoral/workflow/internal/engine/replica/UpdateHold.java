@@ -1,0 +1,136 @@
+package io.raftoral.workflow.internal.engine.replica;
+
+import io.raftoral.workflow.internal.engine.runtime.ShortLock;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Keeps updates in the inbox while the run's fields do not show what has already been decided, so
+ * that no caller is told "confirmed" for a seat that is being released. Updates wait:
+ *
+ * <ul>
+ *   <li>from the start of a saga's compensation until its code carries on, which is when it waits
+ *       or opens a saga outside a shield. If the run ends first, they are refused;
+ *   <li>while a decided join waits for its cancelled branches.
+ * </ul>
+ *
+ * <p>They do run while cleanup waits for a message. Replay follows the journal, so the hold is not
+ * part of the format. The holder of the turn changes it, and any thread may read it.
+ */
+public final class UpdateHold {
+  private final RunHost host;
+
+  /** The branches that have compensated, or are about to end the run, and have not carried on. */
+  @GuardedByRun private Set<Branch> unwinding = Set.of();
+
+  @GuardedByRun private int decidedJoins;
+
+  /** The waits of cleanup that a message may have to end. */
+  @GuardedByRun private int messageWaits;
+
+  /** How often cleanup has slept since the hold began. */
+  @GuardedByRun private int sleeps;
+
+  private volatile boolean isNeeded;
+  private volatile boolean isActive;
+
+  UpdateHold(RunHost host) {
+    this.host = host;
+  }
+
+  boolean isActive() {
+    return isActive;
+  }
+
+  /** Holds updates until this branch carries on or ends. */
+  public void begin(Branch branch) {
+    if (host.info().cooperative()) {
+      change(
+          branch,
+          () -> {
+            unwinding = unwinding.isEmpty() ? new HashSet<>() : unwinding;
+            unwinding.add(branch);
+          });
+    }
+  }
+
+  /** Returns whether the ending branch has compensated, which its parent may have to continue. */
+  public boolean onBranchEnded(Branch branch) {
+    try (ShortLock _ = host.hold()) {
+      boolean wasUnwinding = unwinding.contains(branch);
+      if (wasUnwinding) {
+        change(branch, () -> unwinding.remove(branch));
+      }
+      return wasUnwinding;
+    }
+  }
+
+  /** Called when a branch waits or opens a saga. */
+  void onCarryingOn(Branch branch) {
+    BranchScope scope = branch.scope();
+    if (isNeeded && !isCleanup(branch)) {
+      change(
+          branch,
+          () -> {
+            if (!unwinding.isEmpty()) {
+              unwinding.removeIf(each ->
+                  scope.isWithin(each.scope())
+                      && scope.belongsToHandler() == each.scope().belongsToHandler());
+            }
+          });
+    }
+  }
+
+  public void onJoinDecided(Branch parent) {
+    change(parent, () -> decidedJoins++);
+  }
+
+  public void onDecidedJoinEnded(Branch parent) {
+    change(parent, () -> decidedJoins--);
+  }
+
+  /** Called before a wait. If it returns true, {@link #endMessageWait} must follow. */
+  public boolean beginWait(Branch branch, Operation.Purpose purpose) {
+    if (purpose == Operation.Purpose.RETRY) {
+      return false;
+    }
+    if (!isCleanup(branch)) {
+      onCarryingOn(branch);
+      return false;
+    }
+
+    try (ShortLock _ = host.hold()) {
+      boolean awaitsMessage =
+          purpose == Operation.Purpose.TIMER
+              ? isNeeded && ++sleeps >= HandlerGate.POLLING_SLEEPS
+              : purpose != Operation.Purpose.CHILD;
+      if (awaitsMessage) {
+        change(branch, () -> messageWaits++);
+      }
+      return awaitsMessage;
+    }
+  }
+
+  public void endMessageWait(Branch branch) {
+    change(branch, () -> messageWaits--);
+  }
+
+  private static boolean isCleanup(Branch branch) {
+    return branch.cancellation().isShielded() || branch.cancellation().wasCancelled();
+  }
+
+  private void change(Branch caller, Runnable change) {
+    try (ShortLock _ = host.hold()) {
+      change.run();
+      boolean wasActive = isActive;
+      isNeeded = !unwinding.isEmpty() || decidedJoins > 0;
+      isActive = isNeeded && messageWaits == 0;
+      sleeps = isNeeded ? sleeps : 0;
+
+      BranchTurn turn = caller.turn();
+      if (wasActive && !isActive && turn != null) {
+        turn.turns().eventOrder().wakeDispatchers();
+      }
+    }
+  }
+}
