@@ -198,6 +198,29 @@ class HoldTest {
   }
 
   @Test
+  void aSignalThatIsResentDuringTheHoldPrecedesAnOverdueTimer() {
+    var notifying =
+        WorkflowType.of(
+            "notifying",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> {
+              String decision =
+                  context.receive("decision", String.class, Duration.ofHours(1)).orElse("too late");
+              context.sleep(Duration.ofSeconds(1));
+              return decision;
+            });
+    cluster = new RestorableCluster(1, false, notifying);
+    cluster.start().client.start(notifying, "a", "");
+    ClusterRecovery recovery = restore(true);
+    cluster.skip(Duration.ofDays(1));
+    cluster.client.handle("a").signal("decision", "approved");
+    recovery.resumeExcept(List.of());
+    assertThat(cluster.client.handle("a", String.class).result()).isEqualTo("approved");
+  }
+
+  @Test
   void aRestartRenewsAnOverdueTimeoutAndKeepsPendingSignals() {
     cluster
         .start()

@@ -9,6 +9,7 @@ import io.raftoral.simulation.laws.Ledger.Call;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.internal.engine.operation.HandlerBranches;
 import io.raftoral.workflow.internal.wire.Answer;
 import java.time.Duration;
 import java.time.Instant;
@@ -279,11 +280,27 @@ final class Laws {
     }
   }
 
-  /** A documented limit: after a commit or a sent message, the decision to return is final. */
+  /**
+   * A documented limit: the decision to return is final after a commit or a sent message, and no
+   * later message overtakes a received signal, or an overdue sleep or child.
+   */
   private boolean isLateAfterCommit(Run run) {
     return program.ending() == Program.Ending.DRAIN
-        && program.has(Construct.COMMIT, Construct.SIGNAL_MAIN, Construct.CANCELLED_CHILD)
+        && (program.has(Construct.COMMIT, Construct.SIGNAL_MAIN, Construct.CANCELLED_CHILD)
+            || returnsAfterEvent(run))
         && run.reports().count(RunWarning.LATE_MESSAGE) > 0;
+  }
+
+  /** Whether the main code's last turn may have begun with a timer, a child or a signal. */
+  private static boolean returnsAfterEvent(Run run) {
+    return run.journal().stream()
+        .takeWhile(entry -> !entry.name().equals(HandlerBranches.REMAINING_MESSAGES))
+        .toList()
+        .reversed()
+        .stream()
+        .takeWhile(entry -> !entry.value().contains("/process/"))
+        .anyMatch(entry ->
+            entry.kind().matches("timer-fired|child-end") || entry.name().matches("letter|.*reply.*"));
   }
 
   // Law 2

@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Handlers of signals and updates run wherever the workflow waits, whatever it waits for.
@@ -101,18 +103,25 @@ class HandlersTest extends Scenarios {
         HandlersTest::signalChild);
   }
 
-  @Test
-  void aChildsEndDoesNotOvertakeASignalOfTheSameBatch() {
+  @ParameterizedTest
+  @ValueSource(strings = {"handler", "poll", "receive"})
+  void aChildsEndDoesNotOvertakeASignalOfTheSameBatch(String form) {
     TestCluster testCluster =
         started((context, input) -> {
           ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
-          context.<String>onSignal("add", String.class, seen::set);
+          if (form.equals("handler")) {
+            context.<String>onSignal("add", String.class, seen::set);
+          }
           for (var child :
               List.of(
                   context.startChild(CHILD, "a", "wait"), context.startChild(CHILD, "b", "wait"))) {
             assertThatThrownBy(child::result).isInstanceOf(WorkflowFailedException.class);
           }
-          return seen.get();
+          return switch (form) {
+            case "poll" -> context.poll("add", String.class).orElse("missed");
+            case "receive" -> context.receive("add", String.class, Duration.ZERO).orElse("missed");
+            default -> seen.get();
+          };
         });
     for (Request.Command request :
         List.of(
@@ -191,7 +200,7 @@ class HandlersTest extends Scenarios {
   }
 
   @Test
-  void handlersRunWhileTheLosersOfARaceFinish() {
+  void anUpdateWaitsWhileTheLosersOfARaceFinish() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> notes = notes(context);
@@ -207,12 +216,14 @@ class HandlersTest extends Scenarios {
                           throw lost;
                         }
                       }));
-          return first + notes.get();
+          notes.update(before -> before + first);
+          context.await(() -> notes.get().length() == 3);
+          return notes.get();
         },
-        "1ab",
+        "a1b",
         note("a", "a"),
         signal("x", "r1", "1"),
-        note("b", "ab"),
+        testCluster -> send(testCluster, "note", "note b", "b", true),
         testCluster -> testCluster.advance(11_000));
   }
 

@@ -94,10 +94,10 @@ class MisbehaviourTest {
         assertSameOnAllNodes(
             startWorkflow((context, input) -> {
               context.now();
-              throw new NoClassDefFoundError("Missing");
+              throw new AssertionError("Missing");
             }));
 
-    assertThat(run.failureType()).isEqualTo("java.lang.NoClassDefFoundError");
+    assertThat(run.failureType()).isEqualTo("java.lang.AssertionError");
   }
 
   @Test

@@ -189,7 +189,7 @@ class SuspendOnTest {
   @ParameterizedTest
   @EnumSource
   void aCompensationThatIsAlreadyRecordedFinishes(OwnersMode owners) {
-    WorkflowType<String, String> type = plain(new AtomicBoolean(true));
+    WorkflowType<String, String> type = RacingCluster.storedBy010(plain(new AtomicBoolean(true)));
     DeployedCluster cluster = new DeployedCluster(owners, type);
     cluster.start("a", "'listed'");
     cluster.deploy(type.withSuspendOn(BUGS));

@@ -148,7 +148,7 @@ final class CooperativeFork<T extends @Nullable Object> {
       hold.begin(parent);
     }
     if (cancelled) {
-      hold.onDecidedJoinEnded(parent);
+      hold.setJoinDecided(parent, false);
       context.lastTurn().onLosersEnded(parent);
     }
   }
@@ -305,7 +305,7 @@ final class CooperativeFork<T extends @Nullable Object> {
 
   private void cancelOpenBranches(String reason) {
     if (!cancelled) {
-      context.incarnation.updateHold().onJoinDecided(parent);
+      context.incarnation.updateHold().setJoinDecided(parent, true);
     }
     cancelled = true;
     open.values().forEach(branch -> branch.requireTurn().cancel(reason));

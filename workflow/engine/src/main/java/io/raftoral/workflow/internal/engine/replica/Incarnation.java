@@ -134,7 +134,7 @@ public final class Incarnation {
   private volatile boolean cutShort;
 
   /** The sequence number of the last message that preceded this incarnation, or its activation. */
-  @GuardedByRun private long waitingMessages;
+  private volatile long waitingMessages;
 
   private final UpdateHold updateHold;
   private final WorkLedger ledger;
@@ -390,7 +390,7 @@ public final class Incarnation {
 
   /**
    * A message without a stored time precedes all events if it was waiting for this incarnation, and
-   * otherwise arrives when it is first seen. Requires the lock.
+   * otherwise arrives when it is first seen.
    */
   private long arrivalMs(InboxEntry message) {
     // Older runs cannot take their end back if a late message fulfils their condition.

@@ -45,48 +45,44 @@ public final class UpdateHold {
   /** Holds updates until this branch carries on or ends. */
   public void begin(Branch branch) {
     if (host.info().cooperative()) {
-      change(
-          branch,
-          () -> {
-            unwinding = unwinding.isEmpty() ? new HashSet<>() : unwinding;
-            unwinding.add(branch);
-          });
+      try (ShortLock _ = host.hold()) {
+        unwinding = unwinding.isEmpty() ? new HashSet<>() : unwinding;
+        unwinding.add(branch);
+        onChanged(branch);
+      }
     }
   }
 
-  /** Returns whether the ending branch has compensated, which its parent may have to continue. */
+  /** Returns whether the ending branch has compensated, so that its parent continues the hold. */
   public boolean onBranchEnded(Branch branch) {
     try (ShortLock _ = host.hold()) {
-      boolean wasUnwinding = unwinding.contains(branch);
-      if (wasUnwinding) {
-        change(branch, () -> unwinding.remove(branch));
-      }
+      boolean wasUnwinding = !unwinding.isEmpty() && unwinding.remove(branch);
+      onChanged(branch);
       return wasUnwinding;
     }
   }
 
   /** Called when a branch waits or opens a saga. */
   void onCarryingOn(Branch branch) {
-    BranchScope scope = branch.scope();
     if (isNeeded && !isCleanup(branch)) {
-      change(
-          branch,
-          () -> {
-            if (!unwinding.isEmpty()) {
-              unwinding.removeIf(each ->
-                  scope.isWithin(each.scope())
-                      && scope.belongsToHandler() == each.scope().belongsToHandler());
-            }
-          });
+      BranchScope scope = branch.scope();
+      try (ShortLock _ = host.hold()) {
+        if (!unwinding.isEmpty()) {
+          unwinding.removeIf(each ->
+              scope.isWithin(each.scope())
+                  && scope.belongsToHandler() == each.scope().belongsToHandler());
+        }
+        onChanged(branch);
+      }
     }
   }
 
-  public void onJoinDecided(Branch parent) {
-    change(parent, () -> decidedJoins++);
-  }
-
-  public void onDecidedJoinEnded(Branch parent) {
-    change(parent, () -> decidedJoins--);
+  /** Called when a join cancels its open branches, and again when they have ended. */
+  public void setJoinDecided(Branch parent, boolean isDecided) {
+    try (ShortLock _ = host.hold()) {
+      decidedJoins += isDecided ? 1 : -1;
+      onChanged(parent);
+    }
   }
 
   /** Called before a wait. If it returns true, {@link #endMessageWait} must follow. */
@@ -105,32 +101,34 @@ public final class UpdateHold {
               ? isNeeded && ++sleeps >= HandlerGate.POLLING_SLEEPS
               : purpose != Operation.Purpose.CHILD;
       if (awaitsMessage) {
-        change(branch, () -> messageWaits++);
+        messageWaits++;
+        onChanged(branch);
       }
       return awaitsMessage;
     }
   }
 
   public void endMessageWait(Branch branch) {
-    change(branch, () -> messageWaits--);
+    try (ShortLock _ = host.hold()) {
+      messageWaits--;
+      onChanged(branch);
+    }
   }
 
   private static boolean isCleanup(Branch branch) {
     return branch.cancellation().isShielded() || branch.cancellation().wasCancelled();
   }
 
-  private void change(Branch caller, Runnable change) {
-    try (ShortLock _ = host.hold()) {
-      change.run();
-      boolean wasActive = isActive;
-      isNeeded = !unwinding.isEmpty() || decidedJoins > 0;
-      isActive = isNeeded && messageWaits == 0;
-      sleeps = isNeeded ? sleeps : 0;
+  /** Requires the lock. */
+  private void onChanged(Branch caller) {
+    boolean wasActive = isActive;
+    isNeeded = !unwinding.isEmpty() || decidedJoins > 0;
+    isActive = isNeeded && messageWaits == 0;
+    sleeps = isNeeded ? sleeps : 0;
 
-      BranchTurn turn = caller.turn();
-      if (wasActive && !isActive && turn != null) {
-        turn.turns().eventOrder().wakeDispatchers();
-      }
+    BranchTurn turn = caller.turn();
+    if (wasActive && !isActive && turn != null) {
+      turn.turns().eventOrder().wakeDispatchers();
     }
   }
 }
