@@ -259,7 +259,7 @@ class FailingStepsTest {
               _ -> {
                 switch (handler) {
                   case "commits" -> context.commit();
-                  case "throws" -> throw new ArithmeticException();
+                  case "throws" -> throw new IllegalStateException();
                   case "steps" -> {
                     var _ = step(context, "mail").call();
                   }
