@@ -11,6 +11,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.Signal;
 import java.net.SocketException;
 import java.time.Duration;
 import java.time.Instant;
@@ -64,6 +65,9 @@ class SimulatedCallTest {
     void refund() {
       bank.charges.clear();
     }
+
+    @Signal
+    public void webhook(int attempt) {}
   }
 
   private final FakeBank bank = new FakeBank();
