@@ -96,6 +96,7 @@
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <!-- The database of the compatibility tests' program. -->
         <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
+        <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><scope>test</scope></dependency>
         <!-- Included so that the module dependency test covers it. -->
         <dependency>
           <groupId>io.raftoral</groupId>
