@@ -37,7 +37,7 @@ nodes:
   # "required" keeps nodes on different machines. "preferred" also works on a single machine.
   antiAffinity: required
   # Moves work away from a slow or failing node. Such a node can become unready, which delays rollouts and evictions.
-  avoidSlowNodes: false
+  avoidSlowNodes: true
   storage:
     size: 10Gi
     # Empty selects the default storage class.

@@ -21,8 +21,8 @@
 {{- if $values.restore.from }}
 - { name: RAFTORAL_KUBERNETES_RESTOREREQUEST, value: {{ include "shop.restoreRequest" .root | quote }} }
 {{- end }}
-{{- if $values.nodes.avoidSlowNodes }}
-- { name: RAFTORAL_AVOIDSLOWNODES, value: "true" }
+{{- if not $values.nodes.avoidSlowNodes }}
+- { name: RAFTORAL_AVOIDSLOWNODES, value: "false" }
 {{- end }}
 - { name: RAFTORAL_DATADIR, value: /data }
 {{- if include "shop.managesAccess" .root }}

@@ -19,6 +19,7 @@ const WORDS: Record<string, string> = {
   queue: 'waiting in queue',
   paused: 'paused before step',
   worker: 'waiting for a worker for task',
+  throttled: 'waiting for other calls of step',
   unrecorded: 'may have begun side effect',
   cancelling: 'the cancellation waits for step',
   compute: 'computing',

@@ -179,8 +179,10 @@ final class NodeCommand implements Callable<Integer> {
 
   @Option(
       names = "--avoid-slow-nodes",
-      description =
-          "Move work away from a slow or failing node, once every member has this option.")
+      arity = "0..1",
+      defaultValue = "true",
+      fallbackValue = "true",
+      description = "Move work away from a slow or failing node (default: true).")
   private boolean avoidSlowNodes;
 
   @Option(

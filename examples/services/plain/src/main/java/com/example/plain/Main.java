@@ -17,7 +17,6 @@ public final class Main {
             .peers("n1=127.0.0.1:0")
             .dataDir(Path.of(args[0]))
             .owners(Owners.EVERY_NODE)
-            .avoidSlowNodes(true)
             .retention(Duration.ofDays(30))
             .register(Greeting.class)
             .start()) {

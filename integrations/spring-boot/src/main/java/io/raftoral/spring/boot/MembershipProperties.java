@@ -19,8 +19,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     unless set
  * @param addresses local overrides for members that have moved, as host:port by node name
  * @param standby whether this learner only replicates the state, for disaster recovery
- * @param avoidSlowNodes whether work moves away from a slow or failing node, once all nodes enable
- *     it
+ * @param avoidSlowNodes whether work moves away from a slow or failing node, unless any node
+ *     turns it off
  */
 @ConfigurationProperties("raftoral")
 record MembershipProperties(
@@ -28,7 +28,7 @@ record MembershipProperties(
     @Nullable Duration bootstrapWait,
     @DefaultValue @PeerList Map<String, String> addresses,
     @DefaultValue("false") boolean standby,
-    @DefaultValue("false") boolean avoidSlowNodes,
+    @DefaultValue("true") boolean avoidSlowNodes,
     @DefaultValue Kubernetes kubernetes) {
   /**
    * The settings of the Helm chart.

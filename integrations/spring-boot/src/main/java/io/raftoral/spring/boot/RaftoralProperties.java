@@ -128,7 +128,7 @@ public record RaftoralProperties(
    * Graceful shutdown settings.
    *
    * @param drainTimeout how long running side effects may take to finish before they are
-   *     interrupted; applies to at-most-once side effects, and with every-node to all
+   *     interrupted
    */
   public record Shutdown(@DefaultValue("20s") Duration drainTimeout) {}
 

@@ -21,6 +21,8 @@ import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.worker.WorkerBuilder;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -345,6 +348,33 @@ class TaskAdoptionTest {
     runForMs(11_000);
 
     assertThat(events).containsExactly("begin a", "stopped a", "begin b");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, true", "2000, true", "100, false", "2000, false"})
+  void aPermitIsKeptAfterATimeoutInTheWorkersClient(long callMs, boolean timesOut) {
+    open((context, input) -> atMostOnceTask(context, input).withLimit("printer").call());
+    cluster
+        .client()
+        .queues()
+        .put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));
+    cluster
+        .client()
+        .worker()
+        .handle(
+            RENDER,
+            (input, _) -> {
+              var _ = work(input, callMs);
+              throw timesOut ? new SocketTimeoutException("Read timed out") : new IOException("503");
+            })
+        .start();
+    start("a");
+    start("b");
+
+    runForMs(7_000);
+    assertThat(events.stream().filter(event -> event.startsWith("begin"))).hasSize(timesOut ? 1 : 2);
+    runForMs(20_000);
+    assertThat(events).contains("begin a", "begin b");
   }
 
   @Test

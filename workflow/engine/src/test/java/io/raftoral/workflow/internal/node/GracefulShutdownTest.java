@@ -17,6 +17,8 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Graceful shutdown of a leader, as in a rolling restart. */
 @Timeout(120)
@@ -35,8 +37,9 @@ class GracefulShutdownTest {
 
   @TempDir private Path directory;
 
-  @Test
-  void aClosingNodeKeepsServingWhileItAwaitsAnAtMostOnceEffect() throws InterruptedException {
+  @ParameterizedTest
+  @EnumSource
+  void aClosingNodeKeepsServingWhileItAwaitsAStep(Delivery delivery) throws InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch mayEnd = new CountDownLatch(1);
     CompletableFuture<String> paid = new CompletableFuture<>();
@@ -62,7 +65,7 @@ class GracefulShutdownTest {
                           return order;
                         })
                     .withTimeout(Duration.ofMinutes(10))
-                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .withDelivery(delivery)
                     .call());
     // Use a lease that outlasts any pause of the test machine.
     RaftoralNode node =
@@ -77,13 +80,12 @@ class GracefulShutdownTest {
     node.client().start(payment, "payment", "order");
     begun.await();
 
-    CompletableFuture<Void> closed =
-        CompletableFuture.runAsync(
-            () -> node.close(TestCluster.MAX_WAIT), Thread::startVirtualThread);
+    Thread closer = Thread.ofPlatform().start(() -> node.close(TestCluster.MAX_WAIT));
+    await().atMost(TestCluster.MAX_WAIT).until(() -> closer.getState() != Thread.State.RUNNABLE);
     assertThat(node.client().start(GREETING, "greeting", "you").result()).isEqualTo("hello you");
-    assertThat(closed).isNotDone();
+    assertThat(closer.isAlive()).isTrue();
     mayEnd.countDown();
-    closed.join();
+    closer.join();
     assertThat(paid).isCompletedWithValue("order");
     assertThat(node.health().failure()).contains("closed");
   }

@@ -21,7 +21,6 @@ import org.springframework.boot.test.context.SpringBootTest;
 @SpringBootTest(
     properties = {
       "raftoral.owners=every-node",
-      "raftoral.avoid-slow-nodes=true",
       "raftoral.retention=30d"
     })
 @AutoConfigureRaftoral

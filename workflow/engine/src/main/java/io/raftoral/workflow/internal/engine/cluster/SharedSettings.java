@@ -52,7 +52,8 @@ public final class SharedSettings {
     settings.put("maxPayloadBytes", node.limits().maxPayloadBytes());
     settings.put("maxJournal", node.limits().maxJournal());
     settings.put("owners", node.owners());
-    settings.put("avoidSlowNodes", node.avoidSlowNodes());
+    // Release 0.10.0 has another name and default, so an upgrade does not report a difference.
+    settings.put("NodeBuilder.avoidSlowNodes", node.avoidSlowNodes());
     settings.put("exporters", new TreeSet<>(node.exporters().keySet()));
     settings.put("electionTimeout", node.electionTimeout());
     settings.put(RETENTION, Objects.toString(node.retention(), "forever"));

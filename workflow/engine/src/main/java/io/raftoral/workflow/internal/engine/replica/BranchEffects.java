@@ -14,6 +14,7 @@ import io.raftoral.workflow.internal.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.task.TaskBoard;
 import io.raftoral.workflow.internal.wire.Result;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +32,11 @@ public final class BranchEffects {
 
   /** How long an interrupted effect has to return before the workflow abandons it. */
   static final long ABANDON_AFTER_MS = 250;
+
+  /** If a new thread has to wait this long for a carrier, that time starts again. */
+  private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private static final int MAX_BUSY_EXTENSIONS = 8;
 
   /** The delay before another try to abandon an effect, if too many are abandoned already. */
   private static final long ABANDON_RETRY_MS = 1_000;
@@ -864,9 +870,22 @@ public final class BranchEffects {
   }
 
   private void scheduleAbandon(RunningEffect effect, long delayMs) {
-    // On a busy node, a body that honours its interrupt may still be waiting for a carrier.
+    scheduleAbandon(effect, delayMs, MAX_BUSY_EXTENSIONS);
+  }
+
+  /** On a busy node, a body that honours its interrupt may still be waiting for a carrier. */
+  private void scheduleAbandon(RunningEffect effect, long delayMs, int extensions) {
     EngineRuntime runtime = services.runtime();
-    runtime.schedule(delayMs, () -> runtime.runAfterReadyThreads(() -> abandonIfStuck(effect)));
+    long dueNanos = runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs);
+    Runnable check =
+        () -> {
+          if (extensions > 0 && runtime.nanoTime() - dueNanos > BUSY_NANOS) {
+            scheduleAbandon(effect, ABANDON_AFTER_MS, extensions - 1);
+          } else {
+            abandonIfStuck(effect);
+          }
+        };
+    runtime.schedule(delayMs, () -> runtime.runAfterReadyThreads(check));
   }
 
   /** Lets the branch continue without an effect that was interrupted and has not returned. */

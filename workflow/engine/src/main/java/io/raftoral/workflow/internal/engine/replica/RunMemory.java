@@ -63,6 +63,12 @@ public final class RunMemory {
    */
   private static final int MAX_PER_PASS = 256;
 
+  /**
+   * How many queued runs are loaded before their threads have had a turn. A backlog would otherwise
+   * put all runs that fit in memory ahead of every other virtual thread.
+   */
+  private static final int MAX_LOADING = 32;
+
   private static final long PASS_DELAY_MS = 1;
 
   /** How often loaded runs are examined while memory is short and none of them could be evicted. */
@@ -74,6 +80,9 @@ public final class RunMemory {
   private final AtomicBoolean passScheduled = new AtomicBoolean();
   private final AtomicBoolean pollScheduled = new AtomicBoolean();
   private volatile boolean stopped;
+
+  /** Whether the threads of the runs that were loaded last still wait for a carrier. */
+  private volatile boolean isLoading;
 
   /** Written under the lock. */
   private volatile long descriptorBytes;
@@ -706,14 +715,18 @@ public final class RunMemory {
     } else {
       schedulePass();
     }
-    List<Account> admitted = admit();
+    List<Account> admitted = isLoading ? List.of() : admit();
     admitted.forEach(account -> account.resident.load());
     boolean isShort;
     try (ShortLock _ = lock.hold()) {
       isShort = isMemoryShort();
     }
     if (!admitted.isEmpty()) {
-      schedulePass();
+      isLoading = true;
+      runtime.runAfterReadyThreads(() -> {
+        isLoading = false;
+        schedulePass();
+      });
     } else if (isShort) {
       schedule(pollScheduled, POLL_MS);
     }
@@ -781,7 +794,7 @@ public final class RunMemory {
   private List<Account> admit() {
     List<Account> admitted = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
-      for (int before = -1; admitted.size() > before && admitted.size() < MAX_PER_PASS; ) {
+      for (int before = -1; admitted.size() > before && admitted.size() < MAX_LOADING; ) {
         before = admitted.size();
         for (TypeUsage type : types.values()) {
           if (!type.queue.isEmpty() && fits(type.queue.getFirst())) {

@@ -205,6 +205,7 @@ final class CarrierCompensator {
         sampled.isRunnable = true;
         EffectThread effect = effectsByThread.remove(mount.threadId());
         CarrierDemand.SampledThread sampledThread = effect == null ? sampled : effect;
+        sampledThread.mayAwaitCarrier = false;
         sampledThread.isRunaway = runaways.containsKey(mount.threadId());
         sampledThreads.add(sampledThread);
         if (!sampledThread.isRunaway) {
@@ -218,6 +219,7 @@ final class CarrierCompensator {
         sampledThreads.size() == mounts.size() && sampledThreads.size() >= baseParallelism,
         holders);
 
+    effectsByThread.values().forEach(effect -> effect.mayAwaitCarrier = true);
     sampledThreads.addAll(effectsByThread.values());
     setExtraCarriers(
         baseParallelism,

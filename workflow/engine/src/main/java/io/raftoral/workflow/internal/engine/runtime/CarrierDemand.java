@@ -74,6 +74,9 @@ final class CarrierDemand {
     /** Whether the thread has a pending interrupt. */
     boolean isInterrupted;
 
+    /** Whether it was not seen on a carrier, and so may have had no chance to notice that. */
+    boolean mayAwaitCarrier;
+
     /** Whether it is known to be stuck or leaked, so that waiting for its end is pointless. */
     boolean isRunaway;
 
@@ -117,7 +120,8 @@ final class CarrierDemand {
       if (!thread.isRunnable) {
         thread.isCompensated = false;
         waitingThreads++;
-      } else if (thread.isRunaway || thread.interruptedSamples >= MAX_INTERRUPTED_SAMPLES) {
+      } else if (!thread.mayAwaitCarrier
+          && (thread.isRunaway || thread.interruptedSamples >= MAX_INTERRUPTED_SAMPLES)) {
         thread.isCompensated = true;
       } else if (!thread.isCompensated
           && allowance > 0

@@ -31,6 +31,7 @@ public final class LeakedThreads {
   private static final int MAX_INSPECTED_PER_SWEEP = 256;
 
   private final EngineRuntime timers;
+  private final RepeatedLines repeatedLines;
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final Map<Thread, Suspect> suspects = new ConcurrentHashMap<>();
 
@@ -41,6 +42,7 @@ public final class LeakedThreads {
 
   LeakedThreads(EngineRuntime timers) {
     this.timers = timers;
+    repeatedLines = new RepeatedLines(timers);
   }
 
   /** How many threads are leaked now. */
@@ -103,10 +105,12 @@ public final class LeakedThreads {
     }
     String location = ThreadStacks.location(stack);
     leaked.put(thread, thread.getName() + " at " + location);
-    LOG.warn(
-        "Thread {} still runs at {} although its result is no longer needed. Java cannot stop it",
-        thread.getName(),
-        location);
+    if (repeatedLines.admit(LOG, "threads that still run at " + location)) {
+      LOG.warn(
+          "Thread {} still runs at {} although its result is no longer needed. Java cannot stop it",
+          thread.getName(),
+          location);
+    }
     CarrierCompensator.INSTANCE.markRunaway(thread);
     if (suspect.mayInterrupt) {
       thread.interrupt();

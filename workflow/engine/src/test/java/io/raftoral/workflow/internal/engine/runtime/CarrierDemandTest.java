@@ -186,6 +186,21 @@ class CarrierDemandTest {
   }
 
   @Test
+  void interruptedBodiesThatOnlyWaitForACarrierDoNotGetOneEach() {
+    queue(2, Kind.COMPUTES, FOREVER);
+    for (int i = 0; i < 500; i++) {
+      CarrierDemand.SampledThread timedOut = new CarrierDemand.SampledThread(0);
+      timedOut.isRunnable = true;
+      timedOut.isInterrupted = true;
+      timedOut.mayAwaitCarrier = true;
+      unmountedThreads.add(timedOut);
+    }
+    queue(500, Kind.COMPUTES, 100);
+    advanceTime(3_000);
+    assertThat(extraCarriers).isLessThan(12);
+  }
+
+  @Test
   void theCarrierCountIsBounded() {
     queue(500, Kind.HANGS, FOREVER);
     advanceTime(60_000);
