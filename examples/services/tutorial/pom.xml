@@ -38,7 +38,7 @@
         <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version>
         <configuration>
           <executable>java</executable>
-          <commandlineArgs>${raftoral.agent} -cp %classpath com.example.tutorial.Main solo 127.0.0.1:7100 solo=127.0.0.1:7100</commandlineArgs>
+          <commandlineArgs>${raftoral.agent} -cp %classpath com.example.tutorial.Main</commandlineArgs>
         </configuration>
       </plugin>
       <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -30,5 +32,13 @@ class TutorialTest {
 
     assertThat(Files.readString(ROOT.resolve("docs/tutorial.md")))
         .contains("`" + file + "`", source);
+  }
+
+  @Test
+  void thePageStartsWithASimpleWorkflow() throws IOException {
+    List<String> lines = Files.readAllLines(ROOT.resolve("docs/tutorial.md"));
+
+    assertThat(lines.subList(0, 30)).contains("@DistributedWorkflow");
+    assertThat(lines).noneMatch(line -> line.contains("Workflow.saga("));
   }
 }

@@ -34,7 +34,13 @@ import org.jspecify.annotations.Nullable;
 public final class NodeBuilder {
   private static final Duration MAX_RETENTION = Duration.ofDays(365_000);
 
+  private static final String SOLE_NAME = "n1";
+
+  /** The first port that the CLI tries. */
+  private static final int SOLE_PORT = 7101;
+
   private final String name;
+  private final boolean isNamed;
   private @Nullable String restoreId;
   private final List<WorkflowType<?, ?>> types = new ArrayList<>();
   private String cluster = "raftoral";
@@ -77,12 +83,13 @@ public final class NodeBuilder {
   private @Nullable PayloadStore payloadStore;
   private volatile @Nullable RaftoralNode startedNode;
 
-  NodeBuilder(String name) {
-    this.name = Names.check("node", name);
+  NodeBuilder(@Nullable String name) {
+    isNamed = name != null;
+    this.name = name == null ? SOLE_NAME : Names.check("node", name);
   }
 
   /**
-   * Sets the listen address as {@code host:port}, with IPv6 addresses in brackets. Required. {@code
+   * Sets the listen address as {@code host:port}, with IPv6 addresses in brackets. {@code
    * 0.0.0.0} or {@code [::]} listens on all interfaces. Port 0 picks a free port and is allowed
    * only in a single-node cluster.
    *
@@ -107,8 +114,8 @@ public final class NodeBuilder {
   /**
    * Sets the cluster's initial members, including this node, as {@code n1=host:port,n2=host:port}.
    * Each address is the one at which this node reaches that member. Semicolons, spaces and line
-   * breaks are also accepted as separators. Every node must list the same names. Required unless
-   * the node {@linkplain #join joins} an existing cluster. After a membership change, a node that
+   * breaks are also accepted as separators. Every node must list the same names. A named node
+   * needs them unless it {@linkplain #join joins} an existing cluster. After a membership change, a node that
    * has its data also accepts the names of the current members.
    *
    * @throws ConfigurationException if the list is malformed or names a node twice
@@ -719,12 +726,10 @@ public final class NodeBuilder {
    *     data directory is locked or belongs to another node or cluster; no resources are left open
    */
   public RaftoralNode start() {
+    requireSettings();
+    HostPort address = listen != null ? listen : soleAddress();
     SortedMap<String, HostPort> members =
-        join.isEmpty() || peers != null
-            ? required(peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…")
-            : new TreeMap<>();
-    HostPort address =
-        required(listen, "listen", "the address to listen on, such as 127.0.0.1:7101");
+        peers != null ? peers : new TreeMap<>(isAlone() ? Map.of(name, address) : Map.of());
     HostPort ownPeerAddress = addressOverrides.getOrDefault(name, members.get(name));
     if (advertise != null && ownPeerAddress != null && !advertise.equals(ownPeerAddress)) {
       throw new ConfigurationException(
@@ -777,7 +782,47 @@ public final class NodeBuilder {
                 bootstrapWait,
                 addressOverrides));
     startedNode = node;
+    if (isAlone()) {
+      Providers.clients()
+          .logger(NodeBuilder.class)
+          .info(
+              "No peers are set, so this node is a cluster of one, {} at {}. To replicate it, see \"Growing from one node\" in docs/members.md",
+              name,
+              node.address());
+    }
     return node;
+  }
+
+  private boolean isAlone() {
+    return !isNamed && listen == null && advertise == null && peers == null && join.isEmpty();
+  }
+
+  private void requireSettings() {
+    List<String> missing = new ArrayList<>();
+    if (!isAlone()) {
+      if (!isNamed) {
+        missing.add("the name is not set: pass it to Raftoral.node(…)");
+      }
+      if (peers == null && join.isEmpty()) {
+        missing.add(
+            "peers is not set: it is all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…");
+      }
+      if (listen == null) {
+        missing.add("listen is not set: it is the address to listen on, such as 127.0.0.1:7101");
+      }
+    }
+    if (dataDir == null) {
+      missing.add("dataDir is not set: it is a directory for the node's log and state");
+    }
+    if (!missing.isEmpty()) {
+      throw new ConfigurationException(
+          (isNamed ? "node " + name + ": " : "") + String.join("; ", missing));
+    }
+  }
+
+  private HostPort soleAddress() {
+    Providers.nodes().requireSoleMember(Objects.requireNonNull(dataDir), name);
+    return new HostPort("127.0.0.1", Providers.nodes().isLoopbackPortFree(SOLE_PORT) ? SOLE_PORT : 0);
   }
 
   private RaftoralNode start(NodeSettings settings) {
@@ -857,8 +902,11 @@ public final class NodeBuilder {
   private NodeProvider.Restored restoreTarget() {
     SortedMap<String, Long> ids =
         NodeSettings.ids(
-            required(peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…")
-                .keySet());
+            isAlone()
+                ? Set.of(name)
+                : required(
+                        peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…")
+                    .keySet());
     if (!ids.containsKey(name)) {
       throw new ConfigurationException(
           "peers: this node is named \"" + name + "\", but the peers are " + ids.keySet());

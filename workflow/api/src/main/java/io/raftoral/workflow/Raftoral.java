@@ -14,4 +14,13 @@ public final class Raftoral {
   public static NodeBuilder node(String name) {
     return new NodeBuilder(name);
   }
+
+  /**
+   * Returns a builder for a cluster of one node, which needs only a {@linkplain NodeBuilder#dataDir
+   * data directory}. The node is named {@code n1}, and listens on loopback: on port 7101 if that is
+   * free, and otherwise on any port.
+   */
+  public static NodeBuilder node() {
+    return new NodeBuilder(null);
+  }
 }

@@ -201,6 +201,36 @@ public final class Workflow {
   }
 
   /**
+   * How the task for one input of {@link #allSettled} has ended.
+   *
+   * @param result null if the task has failed
+   * @param failure null if the task has succeeded
+   */
+  public record Settled<A extends @Nullable Object, T extends @Nullable Object>(
+      A input, @Nullable T result, @Nullable Exception failure) {
+    /** Whether the task has thrown an exception. */
+    public boolean failed() {
+      return failure != null;
+    }
+  }
+
+  /**
+   * Runs a task once per input, in parallel branches that do not cancel each other; see {@link
+   * WorkflowContext#allSettled(Collection, BranchTask)}.
+   */
+  public static <A extends @Nullable Object, T extends @Nullable Object>
+      List<Settled<A, T>> allSettled(Collection<? extends A> inputs, BranchTask<A, T> task) {
+    return context().allSettled(inputs, task);
+  }
+
+  /** Like {@link #allSettled(Collection, BranchTask)}, in at most {@code atOnce} branches. */
+  public static <A extends @Nullable Object, T extends @Nullable Object>
+      List<Settled<A, T>> allSettled(
+          Collection<? extends A> inputs, int atOnce, BranchTask<A, T> task) {
+    return context().allSettled(inputs, atOnce, task);
+  }
+
+  /**
    * Runs tasks in parallel and returns the first successful result; see {@link
    * WorkflowContext#any}.
    */

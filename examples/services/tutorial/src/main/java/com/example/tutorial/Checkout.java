@@ -21,29 +21,16 @@ public class Checkout {
   }
 
   public String run(String order) {
-    return Workflow.saga(saga -> {
-      String payment = saga.step(() -> create(order), this::cancelOrRefund);
-      saga.step(() -> confirm(payment));
-      Workflow.sleep(Duration.ofSeconds(20)); // the customer may still cancel
-      ship(order);
-      return "shipped with " + payment;
-    });
+    String payment = charge(order);
+    Workflow.sleep(Duration.ofSeconds(20));
+    ship(order);
+    return "shipped with " + payment;
   }
 
   @SideEffect
-  private String create(String order) {
-    shop.send("creating payment-" + order, Workflow.idempotencyKey());
+  private String charge(String order) {
+    shop.send("charging " + order, Workflow.idempotencyKey());
     return "payment-" + order;
-  }
-
-  @SideEffect
-  private void confirm(String payment) {
-    shop.send("confirming " + payment, Workflow.idempotencyKey());
-  }
-
-  @SideEffect
-  private void cancelOrRefund(String payment) {
-    shop.send("undoing " + payment, Workflow.idempotencyKey());
   }
 
   @SideEffect

@@ -20,7 +20,7 @@ class CheckoutTest {
   void shipsThoughTheLeaderDiesAfterTheCharge() {
     var run = cluster.start(Checkout::run, "order-1", "order-1");
     cluster.advance(Duration.ofSeconds(5));
-    assertEquals(List.of("creating payment-order-1", "confirming payment-order-1"), requests);
+    assertEquals(List.of("charging order-1"), requests);
     requests.clear();
 
     cluster.killLeader();

@@ -1,6 +1,7 @@
 package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.ConfigurationException;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.bind.BindException;
@@ -11,7 +12,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 /** Says what to change in the application's properties when a node cannot start. */
 final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<ConfigurationException> {
   private static final Pattern MISSING_PROPERTY =
-      Pattern.compile("^(raftoral\\.[\\w.-]+) is not set");
+      Pattern.compile("(?m)^(raftoral\\.[\\w.-]+) is not set");
   private static final Pattern IDENTITY_MISMATCH =
       Pattern.compile(
           "belongs to node '(?<node>[^']+)' of cluster '(?<cluster>[^']+)', not to node '[^']+' of cluster '(?<wanted>[^']+)'");
@@ -33,10 +34,10 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
   }
 
   private static String action(String problem) {
-    Matcher unset = MISSING_PROPERTY.matcher(problem);
-    if (unset.find()) {
+    List<String> unset = MISSING_PROPERTY.matcher(problem).results().map(m -> m.group(1)).toList();
+    if (!unset.isEmpty()) {
       return "Set "
-          + unset.group(1)
+          + String.join(" and ", unset)
           + ", or raftoral.enabled=false if this application is to run without Raftoral.";
     }
     if (problem.contains(" needs Java ")) {

@@ -23,11 +23,11 @@ class BuildFilesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "tutorial, CheckoutTest, \"creating, create",
-    "shop, OrdersTest, bank.charge(, charge"
+    "tutorial, CheckoutTest, Workflow.sleep(, \"shipping, ship",
+    "shop, OrdersTest, Workflow.saga(, bank.charge(, charge"
   })
   void aTestStopsInTheWorkflowAndItsSideEffect(
-      String project, String test, String effect, String method) throws Exception {
+      String project, String test, String code, String effect, String method) throws Exception {
     copy(project);
     try (var session =
         new DebugSession(
@@ -37,7 +37,7 @@ class BuildFilesTest {
                     "test",
                     "-Dtest=" + test,
                     "-Dmaven.surefire.debug=" + jdwp + " -XX:TieredStopAtLevel=1"))) {
-      assertEquals("run", runTo(session, project, "Workflow.saga("));
+      assertEquals("run", runTo(session, project, code));
       assertEquals(method, runTo(session, project, effect));
       session.runUntilOutput("BUILD SUCCESS");
     }
@@ -48,14 +48,11 @@ class BuildFilesTest {
     copy("tutorial");
     Path pom = directory.resolve("pom.xml");
     Files.writeString(
-        pom,
-        Files.readString(pom)
-            .replace(":7100", ":0")
-            .replace("<commandlineArgs>", "<commandlineArgs>${jdwp} "));
+        pom, Files.readString(pom).replace("<commandlineArgs>", "<commandlineArgs>${jdwp} "));
     try (var session =
         new DebugSession(directory, jdwp -> maven("compile", "exec:exec", "-Djdwp=" + jdwp))) {
       session.type("order-1");
-      assertEquals("create", runTo(session, "tutorial", "\"creating"));
+      assertEquals("charge", runTo(session, "tutorial", "\"charging"));
     }
   }
 

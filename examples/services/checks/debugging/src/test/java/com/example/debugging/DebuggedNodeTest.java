@@ -66,7 +66,7 @@ class DebuggedNodeTest {
     for (int stops = 0; stops < 3; stops++) {
       try (var session = node(0, agent)) {
         session.type("order-1");
-        var frame = session.runTo(CHECKOUT, source, "\"creating");
+        var frame = session.runTo(CHECKOUT, source, "\"charging");
         assertEquals(
             "\"order-1\"", frame.getValue(frame.visibleVariableByName("order")).toString());
       }

@@ -72,4 +72,10 @@ public interface NodeProvider {
    * Replayer#exclude}.
    */
   ReplayReport replay(Replay replay, Set<String> excluded);
+
+  /** Refuses a data directory that belongs to another node, or to a cluster with more members. */
+  void requireSoleMember(Path dataDir, String name);
+
+  /** Whether a node could now listen on this port of 127.0.0.1. */
+  boolean isLoopbackPortFree(int port);
 }

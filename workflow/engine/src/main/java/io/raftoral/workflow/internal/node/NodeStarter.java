@@ -2,6 +2,7 @@ package io.raftoral.workflow.internal.node;
 
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.raftoral.node.BackupSource;
+import io.raftoral.proto.Roster;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.SnapshotMetadata;
@@ -24,6 +25,9 @@ import io.raftoral.workflow.internal.spi.ConsoleProvider;
 import io.raftoral.workflow.internal.spi.NodeProvider;
 import io.raftoral.workflow.internal.spi.NodeSettings;
 import io.raftoral.workflow.internal.wire.BackupFile;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -57,6 +61,40 @@ public final class NodeStarter implements NodeProvider {
   @Override
   public RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console) {
     return RunningNode.start(settings, NodeEnvironment.REAL, console);
+  }
+
+  @Override
+  public void requireSoleMember(Path dataDir, String name) {
+    try {
+      Identity identity =
+          DataDirectory.isOwned(dataDir) ? DataDirectory.readIdentity(dataDir) : null;
+      List<String> members =
+          RosterFile.read(dataDir).members().stream().map(Roster.Node::name).toList();
+      if (members.isEmpty() && identity != null) {
+        members = List.copyOf(identity.initialMembers().keySet());
+      }
+      if (identity != null && !members.equals(List.of(name))) {
+        throw new ConfigurationException(
+            "the data directory "
+                + dataDir
+                + " belongs to node "
+                + identity.node()
+                + " of a cluster with the members "
+                + members
+                + ": set the node's name, its listen address, and peers or join (with Spring Boot, raftoral.node and raftoral.peers)");
+      }
+    } catch (IOException e) {
+      throw new ConfigurationException("the data directory cannot be read: " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public boolean isLoopbackPortFree(int port) {
+    try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+      return true;
+    } catch (IOException inUse) {
+      return false;
+    }
   }
 
   @Override

@@ -70,7 +70,7 @@ record CallTrace(
     if (owner.startsWith(API) && owner.indexOf('/', API.length()) < 0) {
       int stepsBefore = trace.steps.count();
       Aliases result = callApi(owner.substring(API.length()));
-      if (name.matches("all|any|race|compensateWith|onSignal|onUpdate")) {
+      if (name.matches("all|allSettled|any|race|compensateWith|onSignal|onUpdate")) {
         trace.steps.containTimeouts(stepsBefore);
       }
       if (result != null) {
@@ -274,7 +274,7 @@ record CallTrace(
             new Context(name.equals("onSignal") ? Role.SIGNAL : Role.UPDATE, caller.site(), false),
             caller.newObject());
       }
-      case "all", "any", "race" -> {
+      case "all", "allSettled", "any", "race" -> {
         emitStep(Kind.FORK, Failure.NONE);
         int start = trace.events.size();
         callFunctions(context, arguments().getFirst().elements());

@@ -72,7 +72,7 @@ public final class StateRules {
       return false;
     }
     if (held.context().role() == Role.MAIN) {
-      return held.what().matches(".*[.](all|any|race)[(][)]");
+      return held.what().matches(".*[.](all|allSettled|any|race)[(][)]");
     }
     String method = held.in().key();
     return !(trace.singleBranches.contains(method) && other.in().key().equals(method))

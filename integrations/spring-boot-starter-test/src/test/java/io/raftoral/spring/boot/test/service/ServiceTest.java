@@ -18,11 +18,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 
 /** Runs the first example of docs/spring.md. */
-@SpringBootTest(
-    properties = {
-      "raftoral.owners=every-node",
-      "raftoral.retention=30d"
-    })
+@SpringBootTest
 @AutoConfigureRaftoral
 class ServiceTest {
   @Autowired private RaftoralClient client;

@@ -25,7 +25,7 @@ final class CallKinds {
 
   private static final Set<String> CONTEXTS =
       Set.of("io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext");
-  private static final Set<String> PARALLEL = Set.of("all", "any", "race");
+  private static final Set<String> PARALLEL = Set.of("all", "allSettled", "any", "race");
   private static final Set<String> PRINTS = Set.of("print", "println", "flush");
 
   private CallKinds() {}

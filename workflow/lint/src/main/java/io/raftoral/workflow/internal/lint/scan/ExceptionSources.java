@@ -131,7 +131,7 @@ final class ExceptionSources {
     if (callsFunctions && mayThrowInFunctions(call, isApi, earlierCalls)) {
       return true;
     }
-    return !(isApi && name.matches("saga|shielded|all|any|race"))
+    return !(isApi && name.matches("saga|shielded|all|allSettled|any|race"))
         && (declares(callee) || mayThrowUndeclared(declaring));
   }
 

@@ -101,6 +101,10 @@ public final class Scan {
   private final Map<Finding, Finding> findings = new LinkedHashMap<>();
   private final Map<String, Finding> consequences = new HashMap<>();
 
+
+  /** The methods that call {@code continueAsNew}, by key. */
+  private final Map<String, Declared> continuing = new LinkedHashMap<>();
+
   private boolean hasFunctionObjects;
 
   /** Whether the findings that can be errors are complete. */
@@ -152,7 +156,7 @@ public final class Scan {
    * The findings for a workflow class.
    *
    * @param findings nondeterministic code
-   * @param misuses caught exceptions that cannot be rebuilt, and missing time limits
+   * @param misuses caught exceptions that cannot be rebuilt, missing time limits and wrong arguments
    * @param notes uncertain findings
    */
   public record Result(List<Finding> findings, List<LintMessage> misuses, List<Finding> notes) {}
@@ -195,9 +199,13 @@ public final class Scan {
     scan.scanForErrors(scan.entryPoints(entries));
     BeanAnnotations.check(scan, workflow);
     List<Finding> enforced = scan.sorted();
-    List<LintMessage> misuses =
-        Stream.concat(scan.catches.found().stream(), scan.calledEffects.unlimited().stream())
-            .toList();
+    List<LintMessage> misuses = new ArrayList<>(scan.catches.found());
+    misuses.addAll(scan.calledEffects.unlimited());
+    if (shape.entry() instanceof WorkflowShape.Method entry) {
+      scan.continuing
+          .values()
+          .forEach(each -> misuses.addAll(ContinueArguments.in(index, each, entry)));
+    }
     if (scan.hasFunctionObjects || !scan.instantiated.containsAll(scan.permitted)) {
       scan.findsNotes = true;
 
@@ -485,6 +493,12 @@ public final class Scan {
       call.arguments().stream()
           .flatMap(each -> Stream.ofNullable(each.lambda()))
           .forEach(this::exempt);
+    }
+  }
+
+  void onContinuation(Visit caller) {
+    if (!Suppressions.allows(caller, Rule.VALUE)) {
+      continuing.put(caller.key(), caller.in());
     }
   }
 

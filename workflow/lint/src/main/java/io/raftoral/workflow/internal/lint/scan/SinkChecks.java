@@ -28,6 +28,9 @@ final class SinkChecks {
   /** Checks a call's receiver and arguments. */
   void call(MethodCall call, Opcode opcode, int line) {
     CallRules.check(visit, call, line);
+    if (ContinueArguments.isContinuation(call.owner(), call.name())) {
+      scan.onContinuation(visit);
+    }
     checkHashCode(call, opcode, line);
     checkInjectedObject(call, line);
     Value receiver = call.receiver();
