@@ -66,7 +66,7 @@ class SoleNodeTest {
       n1.client().updateAddress("n1", first);
       try (RaftoralNode n2 = join(n1, "n2");
           RaftoralNode _ = join(n1, "n3")) {
-        n1.close();
+        n1.close(Duration.ZERO);
         n2.client().handle("w").signal("go", "!");
         assertThat(n2.client().handle("w", String.class).result()).isEqualTo("kept!");
       }

@@ -96,7 +96,7 @@ final class ContinueArguments {
                     + ": pass the arguments of "
                     + entry.name()
                     + parameters.stream()
-                        .map(ClassDesc::displayName)
+                        .map(type -> type.displayName().replaceFirst(".*[$]", ""))
                         .collect(Collectors.joining(", ", "(", ")"))));
       }
     }
