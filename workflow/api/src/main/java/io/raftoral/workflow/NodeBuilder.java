@@ -57,7 +57,7 @@ public final class NodeBuilder {
   private @Nullable Path accessFile;
   private boolean insecure;
   private boolean safeMode;
-  private boolean avoidSlowNodes;
+  private boolean avoidSlowNodes = true;
   private ReplayCheck replayCheck = ReplayCheck.ENFORCE;
   private boolean weaving = true;
   private LintPolicy lint = LintPolicy.DEFAULT;
@@ -284,7 +284,8 @@ public final class NodeBuilder {
    * cannot serve its callers reports the {@linkplain RaftoralNode#health() health} problem {@code
    * not-serving}.
    *
-   * <p>Takes effect once every member has enabled it. Off by default: slow nodes are only reported.
+   * <p>On by default. While any member has it off, as release 0.10.0 does by default, slow nodes are
+   * only reported.
    *
    * <p>A failed side effect's retry stays on its node if:
    *
