@@ -9,6 +9,7 @@ import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.bytecode.CallScanner;
 import io.raftoral.workflow.internal.bytecode.DeclaredNames;
 import io.raftoral.workflow.internal.bytecode.EnumScanner;
+import io.raftoral.workflow.internal.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.internal.engine.cluster.Deployments;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
@@ -45,13 +46,13 @@ final class ChangedValues {
   private volatile boolean hasOpenSaga;
   private volatile boolean hasHadSaga;
 
-  ChangedValues(RunInfo info, RunServices services) {
+  ChangedValues(RunInfo info, ClusterCapabilities capabilities, boolean isEncrypted) {
     this.info = info;
-    deployments = services.capabilities().deployments();
-    isEncrypted = services.config().envelopes().areSecret();
+    deployments = capabilities.deployments();
+    this.isEncrypted = isEncrypted;
     type =
         info.has(RecordedRule.CHANGED_VALUES_BLOCK)
-            ? services.capabilities().types().find(info.type(), info.version())
+            ? capabilities.types().find(info.type(), info.version())
             : null;
   }
 

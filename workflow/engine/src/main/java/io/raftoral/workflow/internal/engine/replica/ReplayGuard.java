@@ -94,7 +94,8 @@ public final class ReplayGuard {
   ReplayGuard(Incarnation incarnation, RunInfo info, RunServices services) {
     this.incarnation = incarnation;
     this.services = services;
-    changedValues = new ChangedValues(info, services);
+    changedValues =
+        new ChangedValues(info, services.capabilities(), services.config().envelopes().areSecret());
   }
 
   /** Called on the branch's thread when the code has declared a variable. */
