@@ -211,7 +211,7 @@ task(
     assert.match((await skipping).postData()!, /"skipWarned":true/);
     const including = page.waitForRequest(/batches\?dryRun/);
     await page.getByLabel('Skip failed children').uncheck();
-    assert.doesNotMatch((await including).postData()!, /skipWarned/);
+    assert.match((await including).postData()!, /"skipWarned":false/);
   },
   '#/runs?status=FAILED',
 );

@@ -105,7 +105,7 @@ export function BatchDialog({
     step: step === '' ? undefined : JSON.stringify(step),
     position: action === 'RESTART' && anew ? '0' : undefined,
     onlyIfSafe: action === 'RESTART' && !anew ? 'true' : undefined,
-    skipWarned: action === 'RETRY_STEP' && skipWarned ? 'true' : undefined,
+    skipWarned: action === 'RETRY_STEP' ? String(skipWarned) : undefined,
     ratePerSecond: perSecond === undefined || badRate ? undefined : String(perSecond),
     signal: action === 'SIGNAL' ? JSON.stringify(signal) : undefined,
     value: action === 'SIGNAL' ? (value.json ?? undefined) : undefined,

@@ -46,7 +46,6 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
   const [chosen, setKept] = useState(position);
   const [plan, setPlan] = useState<Restarted['restart'] | null>(null);
   const [warning, setWarning] = useState('');
-  const [keyWarning, setKeyWarning] = useState('');
   const meant = useExpectedRun();
   const timeline = useLoad(run.workflow, signal =>
     get<Timeline>(['runs', run.workflow, 'timeline'], { run: run.run, limit: 5_000 }, signal),
@@ -89,7 +88,6 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       onPlan={planned => {
         setPlan(planned.restart ?? null);
         setWarning(planned.warning ?? '');
-        setKeyWarning(planned.keyWarning ?? '');
       }}
       onDone={() => {
         announce('The run was restarted from position ' + (kept ?? 0));
@@ -106,12 +104,7 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       )}
       {warning !== '' && (
         <p class="notice bad" role="alert">
-          <strong>Choose the last step to keep.</strong> The <Text value={warning} max={600} />.
-        </p>
-      )}
-      {warning === '' && keyWarning !== '' && (
-        <p class="notice bad">
-          <strong>A step may take effect twice.</strong> The suggested <Text value={keyWarning} max={600} />.
+          <strong>Choose the last step to keep.</strong> The <Text value={warning} max={1500} />.
         </p>
       )}
       <div class="restart">

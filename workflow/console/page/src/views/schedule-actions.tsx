@@ -59,7 +59,9 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
   const [checked, setChecked] = useState<{ body: string | null; warning: string }>({ body: null, warning: '' });
   const [confirmed, setConfirmed] = useState<string | null>(null);
   const backfill = change === 'backfill';
-  const body = backfill ? jsonObject({ from: JSON.stringify(from), before: JSON.stringify(before) }) : null;
+  const range = { from: JSON.stringify(from), before: JSON.stringify(before) };
+  const body = backfill ? jsonObject(range) : null;
+  const request = backfill && confirmed === body ? jsonObject({ ...range, confirm: 'true' }) : body;
   return (
     <ActionDialog<Done | Backfilled>
       title={
@@ -74,7 +76,7 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
       send={({ dryRun, key }: Try) =>
         change === 'delete'
           ? send('DELETE', ['schedules', id], null, { query: { dryRun, revision } })
-          : send('POST', ['schedules', id, change], body, { query: { dryRun, revision }, key })
+          : send('POST', ['schedules', id, change], request, { query: { dryRun, revision }, key })
       }
       undecided={checked.body !== body || (checked.warning !== '' && confirmed !== body)}
       onPlan={plan => {

@@ -47,7 +47,12 @@ export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' 
       confirm={retry ? 'Retry the step' : 'Fail the step'}
       danger={!retry || keyWarning !== ''}
       form={step}
-      send={({ dryRun, key }: Try) => send('POST', ['runs', run.workflow, how], JSON.stringify({ step }), { query: { dryRun, run: meant(run) }, key })}
+      send={({ dryRun, key }: Try) =>
+        send('POST', ['runs', run.workflow, how], JSON.stringify({ step, confirm: keyWarning === '' ? undefined : true }), {
+          query: { dryRun, run: meant(run) },
+          key,
+        })
+      }
       onPlan={planned => setKeyWarning(planned.keyWarning ?? '')}
       onDone={() => {
         announce(!retry ? 'The step has failed' : held ? 'The retry is held until the workflow type is resumed' : 'The step is being retried');

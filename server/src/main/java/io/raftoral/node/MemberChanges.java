@@ -36,6 +36,8 @@ import org.slf4j.Logger;
  * <p>Names can be reused, so a request carries a {@code memberId}: the {@linkplain Roster#latestId
  * latest ID} with that name when the request was first made, or 0 if there was none or the sender's
  * release predates that field. A late retry then cannot affect a newer member with the same name.
+ * A change that can be reverted also carries {@code nextRevision}: one more than the revision of
+ * the roster at that time, or 0.
  */
 public final class MemberChanges {
   private static final Logger log = QueuedLog.of(MemberChanges.class);
@@ -96,13 +98,15 @@ public final class MemberChanges {
   }
 
   /** Changes the address of a member. */
-  public CompletableFuture<@Nullable Void> move(String name, long memberId, String address) {
-    return attempt(() -> moveMember(name, memberId, address));
+  public CompletableFuture<@Nullable Void> move(
+      String name, long memberId, long nextRevision, String address) {
+    return attempt(() -> moveMember(name, memberId, nextRevision, address));
   }
 
   /** Marks a member as drained, or removes that mark. At least one voter stays undrained. */
-  public CompletableFuture<@Nullable Void> setDrained(String name, long memberId, boolean drained) {
-    return attempt(() -> drainMember(name, memberId, drained));
+  public CompletableFuture<@Nullable Void> setDrained(
+      String name, long memberId, long nextRevision, boolean drained) {
+    return attempt(() -> drainMember(name, memberId, nextRevision, drained));
   }
 
   /** Promotes a learner that has caught up. */
@@ -175,7 +179,8 @@ public final class MemberChanges {
             isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));
   }
 
-  private CompletableFuture<@Nullable Void> moveMember(String name, long memberId, String address) {
+  private CompletableFuture<@Nullable Void> moveMember(
+      String name, long memberId, long nextRevision, String address) {
     Roster roster = rosterWith(memberId);
     Roster.Node node = member(name);
     if (wasReplaced(roster, name, memberId)) {
@@ -184,7 +189,7 @@ public final class MemberChanges {
     requireUsableAddress(roster, name, address);
     Roster.Node moved =
         new Roster.Node(node.id(), name, address, node.standing(), true, node.drained());
-    if (moved.equals(node)) {
+    if (isOvertaken(roster, nextRevision, moved.equals(node)) || moved.equals(node)) {
       return done();
     }
     // The members disconnect from the old address, and correcting a wrong one needs a quorum.
@@ -197,11 +202,14 @@ public final class MemberChanges {
   }
 
   private CompletableFuture<@Nullable Void> drainMember(
-      String name, long memberId, boolean drained) {
+      String name, long memberId, long nextRevision, boolean drained) {
     Roster roster = rosterWith(memberId);
     Roster.Node node = member(name);
     if (wasReplaced(roster, name, memberId)) {
       throw refused(Kind.BAD_REQUEST, name + " was replaced after this request was made");
+    }
+    if (isOvertaken(roster, nextRevision, node.drained() == drained)) {
+      return done();
     }
     Roster next = roster.with(node.withDrained(drained));
     List<Long> voters = state.configuration().voters();
@@ -225,6 +233,26 @@ public final class MemberChanges {
           Kind.UNAVAILABLE, "the leader has not applied the latest membership change yet");
     }
     return roster;
+  }
+
+  /**
+   * Whether the roster has changed since a request was made. An earlier copy of the request may
+   * have made that change, and another request may have reverted it, so it is not applied again.
+   *
+   * @param isInEffect whether the roster is as requested; otherwise such a request is refused
+   */
+  private static boolean isOvertaken(Roster roster, long nextRevision, boolean isInEffect) {
+    if (nextRevision > roster.revision() + 1) {
+      throw refused(
+          Kind.UNAVAILABLE, "the leader has not applied the latest membership change yet");
+    }
+    boolean overtaken = nextRevision != 0 && nextRevision <= roster.revision();
+    if (overtaken && !isInEffect) {
+      throw refused(
+          Kind.BAD_REQUEST,
+          "the members were changed after this request was made; check cluster status, and repeat it if it still applies");
+    }
+    return overtaken;
   }
 
   private static boolean wasReplaced(Roster roster, String name, long memberId) {

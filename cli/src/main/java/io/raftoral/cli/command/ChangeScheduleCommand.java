@@ -107,6 +107,11 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         description = "End of the time range, exclusive, in the same format (default: now).")
     private @Nullable String to;
 
+    @Option(
+        names = "--confirm",
+        description = "Accept a range that reaches back further than the retention period.")
+    private boolean confirm;
+
     Backfill(Screen screen, ConnectionOptions client) {
       super(screen, client);
     }
@@ -119,7 +124,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         throw new UsageException(
             "--from must be before --to, but " + first + " is not before " + end);
       }
-      report = ScheduleStarts.backfill(cluster, (ProtocolSchedules) schedules, id, first, end);
+      report = ScheduleStarts.backfill(cluster, (ProtocolSchedules) schedules, id, first, end, confirm);
       Instant now = Instant.now();
       return "is backfilling from "
           + Times.seconds(first)

@@ -72,10 +72,6 @@ final class RestartCommand implements Callable<Integer> {
     long position;
     BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
-      String newKey = givenPosition == null ? run.restartKeyWarning(cluster, id) : "";
-      if (!newKey.isEmpty()) {
-        screen.err().println("raftoral: warning: the " + newKey);
-      }
       if (dryRun) {
         preview(run.restartPlan(cluster, id));
         return ExitCode.OK;

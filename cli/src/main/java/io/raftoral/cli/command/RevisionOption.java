@@ -2,6 +2,7 @@ package io.raftoral.cli.command;
 
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.Schedules;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
@@ -17,17 +18,17 @@ final class RevisionOption {
             + " of a schedule also requires that nobody has started others since",
         "(default: no check)."
       })
-  private String revision = "";
+  private @Nullable String revision;
 
   boolean isGiven() {
-    return !revision.isEmpty();
+    return revision != null;
   }
 
   Queues of(Queues queues) {
-    return revision.isEmpty() ? queues : queues.ifUnchanged(revision);
+    return revision == null ? queues : queues.ifUnchanged(revision);
   }
 
   Schedules of(Schedules schedules) {
-    return revision.isEmpty() ? schedules : schedules.ifUnchanged(revision);
+    return revision == null ? schedules : schedules.ifUnchanged(revision);
   }
 }

@@ -139,7 +139,7 @@ final class ServerAdminClient implements AutoCloseable {
             addresses,
             PeerRequest.newBuilder().setGetMembers(GetMembers.newBuilder().setLinearizable(true)),
             deadline);
-    long memberId = Roster.decode(roster.getRoster(), UsageException::new).latestId(name);
+    Roster seen = Roster.decode(roster.getRoster(), UsageException::new);
     retry(
         addresses,
         PeerRequest.newBuilder()
@@ -148,7 +148,8 @@ final class ServerAdminClient implements AutoCloseable {
                     .setKind(kind)
                     .setName(name)
                     .setAddress(address)
-                    .setMemberId(memberId)),
+                    .setMemberId(seen.latestId(name))
+                    .setNextRevision(seen.revision() + 1)),
         deadline);
   }
 

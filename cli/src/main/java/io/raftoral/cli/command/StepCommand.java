@@ -50,6 +50,11 @@ abstract class StepCommand implements Callable<Integer> {
             "Only check whether the retry of a finished run conflicts with its other steps or its parent.")
     private boolean dryRun;
 
+    @Option(
+        names = "--confirm",
+        description = "Retry the child of a batch that has returned, which may repeat its work.")
+    private boolean confirm;
+
     RetryStep(Screen screen, ConnectionOptions client) {
       super(screen, client);
     }
@@ -71,7 +76,7 @@ abstract class StepCommand implements Callable<Integer> {
               + (step.isEmpty() ? "its failed step" : step)
               + " with the same operation key"
               + (isHeld ? ", but only when its paused type is resumed" : ""),
-          RunTargets.retryStep(cluster, id, step, requestId));
+          RunTargets.retryStep(cluster, id, step, requestId, confirm));
     }
   }
 

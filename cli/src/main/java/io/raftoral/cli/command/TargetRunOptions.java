@@ -2,7 +2,6 @@ package io.raftoral.cli.command;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
-import io.raftoral.workflow.internal.restart.RestartPoint;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -51,10 +50,5 @@ final class TargetRunOptions {
   /** Returns the restart plan of the selected run. */
   RestartPlan restartPlan(RaftoralClient client, String id) {
     return client.restartPlan(id, number == null ? 0 : number);
-  }
-
-  /** Says which step the suggested restart may apply twice; empty if none. */
-  String restartKeyWarning(RaftoralClient client, String id) {
-    return RestartPoint.keyWarning(client, id, number == null ? 0 : number);
   }
 }

@@ -201,7 +201,7 @@ class BlockedRunCommandsTest {
   }
 
   @Test
-  void aRetryAndItsDryRunWarnIfTheParentHasContinued() {
+  void aRetryNeedsAConfirmationIfTheParentHasContinued() {
     run("workflow", "start", "batch", "invoices", "--input", "\"invoice-1\"");
     assertThat(run("workflow", "result", "invoices").out()).contains("1 failed");
     String warning = "its parent \"invoices\" has continued";
@@ -211,9 +211,10 @@ class BlockedRunCommandsTest {
         .contains("\"accepted\":false", "\"keyWarning\":");
     assertThat(run("workflow", "retry-step", "invoice-1", "ship", "--dry-run").err())
         .contains("not with ship");
+    assertThat(run("workflow", "retry-step", "invoice-1").err()).contains(warning, "--confirm");
     assertThat(run("workflow", "result", "invoice-1").exitCode()).isEqualTo(ExitCode.FAILED);
 
-    assertThat(run("workflow", "retry-step", "invoice-1").err()).contains(warning);
+    assertThat(run("workflow", "retry-step", "invoice-1", "--confirm").err()).contains(warning);
     assertThat(run("workflow", "result", "invoice-1").out()).contains("same key");
   }
 

@@ -130,7 +130,7 @@ class RestartCommandTest {
   }
 
   @Test
-  void onlyABackfillThatPredatesRetentionWarns() {
+  void onlyABackfillThatPredatesRetentionNeedsAConfirmation() {
     node.client()
         .schedules()
         .create(
@@ -141,9 +141,17 @@ class RestartCommandTest {
             ScheduleOptions.DEFAULT);
     String backfill = "schedule backfill daily --from ";
     assertThat(run(backfill + Instant.now().minus(Duration.ofDays(2))).err()).isEmpty();
-    CommandResult old = run(backfill + Instant.now().minus(Duration.ofDays(5)));
-    assertThat(old.exitCode()).isZero();
-    assertThat(old.err()).contains("may have expired");
+    String old = backfill + Instant.now().minus(Duration.ofDays(5));
+    CommandResult refused = run(old);
+    assertThat(refused.exitCode()).isEqualTo(ExitCode.REFUSED);
+    assertThat(refused.err()).contains("may have expired", "--confirm");
+    assertThat(run(old + " --confirm --json").out()).contains("\"existing\":2");
+
+    for (String change : List.of("schedule pause daily", "queue pause q", "queue put q")) {
+      CommandResult unchecked = run(change + " --revision ");
+      assertThat(unchecked.exitCode()).isEqualTo(ExitCode.USAGE);
+      assertThat(unchecked.err()).contains("the revision is empty");
+    }
   }
 
   @Test

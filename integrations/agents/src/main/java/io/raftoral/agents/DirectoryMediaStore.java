@@ -49,7 +49,8 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
   public Optional<byte[]> get(String name) throws IOException {
     Path file = file(name);
     try {
-      if (Files.size(file) > LargeMedia.MAX_BYTES) {
+      // Encryption makes an object larger.
+      if (Files.size(file) > 2L * LargeMedia.MAX_BYTES) {
         throw new IOException(
             file + " exceeds the limit of " + LargeMedia.MAX_BYTES + " bytes for a media object");
       }

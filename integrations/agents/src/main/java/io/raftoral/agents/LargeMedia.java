@@ -1,6 +1,7 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.SideEffectFailedException;
@@ -13,12 +14,14 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +52,7 @@ public final class LargeMedia {
    * An instance without a store, which leaves all content in the journal, subject to the payload
    * size limit.
    */
-  public static final LargeMedia NONE = new LargeMedia(null, RunLimits.DEFAULT.maxPayloadBytes());
+  public static final LargeMedia NONE = in(null, RunLimits.DEFAULT.maxPayloadBytes());
 
   /** The name of the side effect that moves large content from workflow code to the store. */
   public static final String EFFECT = "media";
@@ -79,6 +82,7 @@ public final class LargeMedia {
   private static final Logger LOG = LoggerFactory.getLogger(LargeMedia.class);
 
   private final @Nullable MediaStore store;
+  private final MediaCipher cipher;
 
   /**
    * The largest JSON size that stays in the journal. It is read only by side effects, whose
@@ -104,10 +108,10 @@ public final class LargeMedia {
     }
   }
 
-  private LargeMedia(@Nullable MediaStore store, int maxPayloadBytes) {
+  private LargeMedia(@Nullable MediaStore store, int maxInlineBytes, MediaCipher cipher) {
     this.store = store;
-    // Leaves room for differences between writers of JSON.
-    maxInlineBytes = maxPayloadBytes - maxPayloadBytes / 20;
+    this.maxInlineBytes = maxInlineBytes;
+    this.cipher = cipher;
   }
 
   /** Returns an instance that keeps large content in the given store. */
@@ -115,8 +119,18 @@ public final class LargeMedia {
     return in(store, RunLimits.DEFAULT.maxPayloadBytes());
   }
 
-  static LargeMedia in(MediaStore store, int maxPayloadBytes) {
-    return new LargeMedia(store, maxPayloadBytes);
+  static LargeMedia in(@Nullable MediaStore store, int maxPayloadBytes) {
+    // Leaves room for differences between writers of JSON.
+    int maxInlineBytes = maxPayloadBytes - maxPayloadBytes / 20;
+    return new LargeMedia(store, maxInlineBytes, new MediaCipher(() -> null));
+  }
+
+  /**
+   * Returns a copy that encrypts and decrypts with a client's value codec when it is called outside
+   * of a node's side effect. A side effect always uses the codec of its node.
+   */
+  public LargeMedia withCodecOf(Supplier<@Nullable RaftoralClient> client) {
+    return new LargeMedia(store, maxInlineBytes, new MediaCipher(client));
   }
 
   /** Returns whether a string is a reference to content in a media store. */
@@ -165,7 +179,12 @@ public final class LargeMedia {
     MediaStore source = store("read");
     byte[] bytes;
     try {
-      bytes = source.get(name).orElse(null);
+      byte[] stored = source.get(name).orElse(null);
+      if (stored != null && sha256(stored).equals(name)) {
+        encryptInPlace(source, name, stored);
+        return stored;
+      }
+      bytes = stored == null ? null : cipher.open(stored);
     } catch (IOException | RuntimeException failed) {
       throw new StoreFailedException(
           "media object " + name + " cannot be read from " + store + ": " + failed, failed);
@@ -181,6 +200,18 @@ public final class LargeMedia {
           null);
     }
     return bytes;
+  }
+
+  /** Replaces an object that was stored without the codec, if the cluster encrypts. */
+  private void encryptInPlace(MediaStore target, String name, byte[] plain) {
+    try {
+      byte[] sealed = cipher.seal(plain);
+      if (!Arrays.equals(sealed, plain)) {
+        target.put(name, sealed);
+      }
+    } catch (IOException | RuntimeException failed) {
+      LOG.warn("media object {} stays unencrypted in {} until it is next read", name, store, failed);
+    }
   }
 
   /**
@@ -365,7 +396,7 @@ public final class LargeMedia {
     String reference = content.reference();
     MediaStore target = store("kept");
     try {
-      target.put(name(reference), content.bytes);
+      target.put(name(reference), cipher.seal(content.bytes));
     } catch (IOException | RuntimeException failed) {
       throw new StoreFailedException(
           "a media object cannot be written to " + store + ": " + failed, failed);

@@ -14,10 +14,10 @@ import java.util.Optional;
  */
 public interface MediaStore {
   /**
-   * Stores an object, which must be durable when this method returns.
+   * Creates or replaces an object, which must be durable when this method returns.
    *
-   * @param name the SHA-256 hash of the content as 64 hexadecimal digits, so a name always has the
-   *     same content
+   * @param name the SHA-256 hash of the content as 64 hexadecimal digits
+   * @param bytes the content, encrypted if the cluster has a value codec
    */
   void put(String name, byte[] bytes) throws IOException;
 

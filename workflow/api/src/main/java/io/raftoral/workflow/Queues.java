@@ -22,8 +22,7 @@ public interface Queues {
    * queues.ifUnchanged(seen.revision()).put("payments", seen.limits().withRunning(5));
    * }</pre>
    *
-   * @param revision the revision from a description, {@link #NO_QUEUE} to create a queue, or empty
-   *     to match any revision
+   * @param revision the revision from a description, or {@link #NO_QUEUE} to create a queue
    * @return a view that refuses conflicting changes with code {@code ID_IN_USE}
    */
   Queues ifUnchanged(String revision);

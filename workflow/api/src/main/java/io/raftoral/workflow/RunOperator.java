@@ -30,8 +30,8 @@ public interface RunOperator {
    *       the work.
    *   <li>The run's parent or another ancestor has continued since it received the failure, even if
    *       it only waits or has returned. Recover that ancestor instead. As an exception, a batch
-   *       with several children of this type may await the others or return; this client then logs
-   *       a warning, because the step takes effect twice if the batch repeats its failed items.
+   *       with several children of this type may await the others or return; you can then {@linkplain
+   *       #retryStep(String, String, String, boolean) confirm} the retry.
    *   <li>One of the run's children has been cancelled or terminated.
    *   <li>The run was terminated or cancelled. As an exception, you can retry a cancelled run's
    *       last compensation if it failed.
@@ -46,7 +46,17 @@ public interface RunOperator {
   }
 
   /** Retries a step, deduplicating by request ID; see {@link #retryStep(String, String)}. */
-  void retryStep(String id, String step, String requestId);
+  default void retryStep(String id, String step, String requestId) {
+    retryStep(id, step, requestId, false);
+  }
+
+  /**
+   * Like {@link #retryStep(String, String, String)}.
+   *
+   * @param confirmed whether to retry the child of a batch that has returned. Its step takes effect
+   *     twice if the batch, or its caller, repeats the failed items
+   */
+  void retryStep(String id, String step, String requestId, boolean confirmed);
 
   /**
    * Gives up on a side effect or task that is in a backoff, {@linkplain Effect#thenWait waits for

@@ -179,7 +179,7 @@ public interface Schedules {
    * schedules.ifUnchanged(seen.revision()).put("report", ScheduleTiming.every(Duration.ofHours(2)), Report::run, seen.options());
    * }</pre>
    *
-   * @param revision the revision from a description, or empty to match any revision
+   * @param revision the revision from a description
    * @return a view that refuses conflicting changes with code {@code ID_IN_USE}
    */
   Schedules ifUnchanged(String revision);
@@ -195,19 +195,27 @@ public interface Schedules {
 
   /**
    * Starts a run for each due time in a range that does not have one yet. The runs are concurrent
-   * if the schedule allows overlap, and sequential otherwise. A run that has been deleted is
-   * started again, with new idempotency keys; see {@link #backfillWarning}, which this method logs.
-   * It also logs the times that the schedule's queue has rejected, which {@link #warnings} reports
-   * too.
+   * if the schedule allows overlap, and sequential otherwise. It logs the times that the
+   * schedule's queue has rejected, which {@link #warnings} reports too.
    *
    * @param from the start of the range, inclusive
    * @param to the end of the range, exclusive. A range that begins in the past ends now at the
    *     latest
    * @throws RefusedException with code {@code BAD_REQUEST} if the range contains no due times or
-   *     more than 1000
+   *     more than 1000, or if it has a {@link #backfillWarning}
    * @throws LimitExceededException if more than 1000 times would wait for the previous run
    */
-  void backfill(String id, Instant from, Instant to);
+  default void backfill(String id, Instant from, Instant to) {
+    backfill(id, from, to, false);
+  }
+
+  /**
+   * Like {@link #backfill(String, Instant, Instant)}.
+   *
+   * @param confirmed whether the range may include due times whose runs have expired. Their work is
+   *     repeated, with new idempotency keys
+   */
+  void backfill(String id, Instant from, Instant to, boolean confirmed);
 
   /**
    * Returns a warning if a backfill from this time includes due times whose runs may have expired,

@@ -188,7 +188,7 @@ final class ActionRoutes {
 
   /** Returns the target run's number; 0 for the workflow's current run. */
   private static long target(Call call) {
-    return call.number("run", 1L, Long.MAX_VALUE, 0);
+    return call.condition("run") == null ? 0 : call.number("run", 1L, Long.MAX_VALUE, 0);
   }
 
   private RaftoralClient clientFor(Call call) {
@@ -266,15 +266,22 @@ final class ActionRoutes {
 
   private record Step(@Nullable String step) {}
 
+  private record RetryStep(@Nullable String step, @Nullable Boolean confirm) {}
+
   private HttpAnswer retryStep(Call call) {
     String id = call.path("id");
-    String step = Objects.requireNonNullElse(call.body(Step.class).step(), "");
+    RetryStep retry = call.body(RetryStep.class);
+    String step = Objects.requireNonNullElse(retry.step(), "");
+    boolean confirmed = Boolean.TRUE.equals(retry.confirm());
     Shell shell = command("workflow retry-step", call);
+    if (confirmed) {
+      shell.flag("confirm");
+    }
     String command = step.isEmpty() ? shell.about(id) : shell.about(id, step);
     String keyWarning =
         call.dryRun()
             ? RunTargets.previewRetry(client, id, step)
-            : RunTargets.retryStep(clientFor(call), id, step, call.idempotencyKey());
+            : RunTargets.retryStep(clientFor(call), id, step, call.idempotencyKey(), confirmed);
     return Json.ok(new RestartView(!call.dryRun(), command, "", keyWarning, null));
   }
 
@@ -350,8 +357,6 @@ final class ActionRoutes {
         requestedPosition != null
             ? requestedPosition
             : call.dryRun() ? plan.position() : plan.positionOrThrow();
-    String keyWarning =
-        requestedPosition == null || call.dryRun() ? RestartPoint.keyWarning(client, id, run) : "";
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
     String command = (later == LaterSignals.DROP ? shell.flag("drop-signals") : shell).about(id);
     if (call.dryRun()) {
@@ -361,7 +366,7 @@ final class ActionRoutes {
               false,
               command,
               plan.warning(),
-              keyWarning,
+              "",
               RestartView.Plan.of(
                   journal,
                   plan.steps(),
@@ -374,7 +379,7 @@ final class ActionRoutes {
     } else {
       acting.restart(id, position, later, call.idempotencyKey());
     }
-    return Json.ok(new RestartView(true, command, plan.warning(), keyWarning, null));
+    return Json.ok(new RestartView(true, command, plan.warning(), "", null));
   }
 
   private HttpAnswer delete(Call call) {

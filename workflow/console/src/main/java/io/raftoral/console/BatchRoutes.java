@@ -114,15 +114,11 @@ final class BatchRoutes {
     if (action == BatchAction.RETRY_STEP && filter != null && call.dryRun()) {
       RunTargets.requireUnpaused(client, filter::type);
     }
-    boolean skips = action == BatchAction.RETRY_STEP && Boolean.TRUE.equals(start.skipWarned());
     String groupCommand = groupCommand(start);
     String command =
         groupCommand != null
             ? groupCommand
-            : (skips
-                    ? "# Unlike the batch, this command also retries runs that have a warning.\n"
-                    : "")
-                + (rate == null ? "" : "# Unlike the batch, this command has no rate limit.\n")
+            : (rate == null ? "" : "# Unlike the batch, this command has no rate limit.\n")
                 + command(task, start, task.command());
     String user = call.caller().user();
     // In whole milliseconds, so that it survives a client's date type.

@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
  * @param position for {@code RESTART}; null to restart each run at its suggested point
  * @param signal the signal's name, for {@code SIGNAL}
  * @param value the signal's value
- * @param onlyIfSafe whether {@code RETRY_STEP} refuses runs with a warning
+ * @param onlyIfSafe false if {@code RETRY_STEP} also retries the runs that need a confirmation
  * @param step the side effect's name, for {@code RETRY_STEP} and {@code FAIL_STEP}
  */
 record BatchTask(
@@ -98,20 +98,12 @@ record BatchTask(
   }
 
   private @Nullable String retryStep(RaftoralClient client, String workflow, String key) {
-    if (Boolean.TRUE.equals(onlyIfSafe)) {
-      RunTargets.retryStep(
-          client,
-          workflow,
-          stepOrAll(),
-          key,
-          warning -> {
-            throw new RefusedException(
-                RefusedException.Code.BAD_REQUEST, "skipped, because the " + warning);
-          });
-      return null;
-    }
-    String warning = RunTargets.retryStep(client, workflow, stepOrAll(), key);
+    String warning = RunTargets.retryStep(client, workflow, stepOrAll(), key, isConfirmed());
     return warning.isEmpty() ? null : "warning: the " + warning;
+  }
+
+  private boolean isConfirmed() {
+    return action == BatchAction.RETRY_STEP && Boolean.FALSE.equals(onlyIfSafe);
   }
 
   private static RestartPlan plan(RaftoralClient client, String workflow) {
@@ -168,6 +160,9 @@ record BatchTask(
   private String commandWith(String id) {
     Shell shell =
         Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT).replace('_', '-'));
+    if (isConfirmed()) {
+      shell.flag("confirm");
+    }
     String command =
         switch (action) {
           case CANCEL, TERMINATE -> shell.option("reason", reasonOrDefault()).about(id);

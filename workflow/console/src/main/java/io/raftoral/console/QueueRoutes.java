@@ -63,7 +63,7 @@ final class QueueRoutes {
     String token =
         call.has("preview") ? Objects.requireNonNullElse(call.text("preview"), "") : null;
     QueuePurge purge = new QueuePurge(client.actingFor(call.caller().user()), name);
-    if (token != null && (call.dryRun() || call.text("revision") != null)) {
+    if (token != null && (call.dryRun() || call.condition("revision") != null)) {
       throw ProblemException.badRequest(
           "preview confirms a dry run, and includes the revision: omit dryRun and revision");
     }
@@ -102,7 +102,7 @@ final class QueueRoutes {
 
   /** Returns the queue API, conditional on the caller's expected revision if there is one. */
   private Queues queues(Call call) {
-    String revision = call.text("revision");
+    String revision = call.condition("revision");
     return revision == null ? client.queues() : client.queues().ifUnchanged(revision);
   }
 

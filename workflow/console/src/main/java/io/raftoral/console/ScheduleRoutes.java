@@ -97,7 +97,7 @@ final class ScheduleRoutes {
 
   /** Returns the schedule API, conditional on the caller's expected revision if there is one. */
   private ProtocolSchedules schedules(Call call) {
-    String revision = call.text("revision");
+    String revision = call.condition("revision");
     return (ProtocolSchedules)
         (revision == null ? client.schedules() : client.schedules().ifUnchanged(revision));
   }
@@ -211,7 +211,7 @@ final class ScheduleRoutes {
         timing.next(after, options), Objects::nonNull, time -> timing.next(time, options));
   }
 
-  private record Range(@Nullable Instant from, @Nullable Instant before) {}
+  private record Range(@Nullable Instant from, @Nullable Instant before, @Nullable Boolean confirm) {}
 
   private record Backfilled(
       boolean done,
@@ -226,13 +226,15 @@ final class ScheduleRoutes {
     if (range.from() == null || range.before() == null) {
       throw ProblemException.badRequest("the body needs \"from\" and \"before\"");
     }
+    boolean confirmed = Boolean.TRUE.equals(range.confirm());
     List<Instant> times = schedules(call).backfillTimes(id, range.from(), range.before());
     Report report =
         call.dryRun()
             ? new Report(null, client.schedules().backfillWarning(id, range.from()).orElse(""))
-            : ScheduleStarts.backfill(client, schedules(call), id, range.from(), range.before());
+            : ScheduleStarts.backfill(client, schedules(call), id, range.from(), range.before(), confirmed);
+    Shell shell = Shell.withRevision("schedule backfill", call);
     String command =
-        Shell.withRevision("schedule backfill", call)
+        (confirmed ? shell.flag("confirm") : shell)
             .option("from", range.from().toString())
             .option("to", range.before().toString())
             .about(id);

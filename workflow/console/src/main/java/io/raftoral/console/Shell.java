@@ -25,7 +25,7 @@ final class Shell {
 
   /** A command that passes on the call's expected revision, if it has one. */
   static Shell withRevision(String words, Call call) {
-    String revision = call.text("revision");
+    String revision = call.condition("revision");
     return revision == null ? command(words) : command(words).option("revision", revision);
   }
 

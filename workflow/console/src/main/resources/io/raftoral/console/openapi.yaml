@@ -616,6 +616,7 @@ paths:
               type: object
               properties:
                 step: {type: string, description: "The side effect's name. Defaults to all that wait, or have failed the run"}
+                confirm: {type: boolean, description: "Accepts the `keyWarning` of a dry run. Without it, such a retry is refused"}
       responses:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Problem"}
@@ -961,6 +962,7 @@ paths:
               properties:
                 from: {type: string, format: date-time, description: "The start of the range, inclusive"}
                 before: {type: string, format: date-time, description: "The end of the range, exclusive"}
+                confirm: {type: boolean, description: "Accepts that runs which have expired are executed again. Without it, such a range is refused"}
       responses:
         "200":
           description: The runs were started
@@ -2206,7 +2208,6 @@ components:
         done: {type: boolean}
         command: {type: string}
         warning: {type: string, description: "Why the default position is not clearly safe"}
-        keyWarning: {type: string, description: "Which step the default position repeats with a new operation key, although it may have succeeded"}
         restart:
           type: object
           description: Only in a dry run
@@ -2278,7 +2279,7 @@ components:
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
         onlyIfSafe: {type: boolean, description: "Has no effect: `RESTART` without a position always refuses runs that have no clearly safe point"}
-        skipWarned: {type: boolean, description: "For `RETRY_STEP`: refuse runs whose retry has a `keyWarning`. Otherwise the warning is the `detail` of their outcome"}
+        skipWarned: {type: boolean, description: "For `RETRY_STEP`: refuse runs whose retry has a `keyWarning`, which is the default. With `false`, the warning is the `detail` of their outcome"}
         step: {type: string, description: "The side effect's name; required for `FAIL_STEP`, optional for `RETRY_STEP`"}
         ratePerSecond: {type: number, minimum: 0.001, description: "The most actions that start per second; unlimited by default. `RETRY_STEP` with a rate or a filter restarts no run that was open when it was selected"}
         signal: {type: string, description: "The signal's name, for `SIGNAL`"}

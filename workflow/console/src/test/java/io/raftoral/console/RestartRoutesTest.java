@@ -144,7 +144,7 @@ class RestartRoutesTest {
   }
 
   @Test
-  void aBackfillThatPredatesRetentionHasAWarning() {
+  void aBackfillThatPredatesRetentionNeedsAConfirmation() {
     node.client()
         .schedules()
         .create(
@@ -161,5 +161,10 @@ class RestartRoutesTest {
                 .get("warning")
                 .asString())
         .contains("may have expired");
+    assertThat(console.post("/schedules/daily/backfill", range).status()).isEqualTo(400);
+    String confirmed = range.replace("}", ", \"confirm\": true}");
+    assertThat(console.post("/schedules/daily/backfill?revision=", confirmed).body())
+        .contains("revision is empty");
+    assertThat(console.post("/schedules/daily/backfill", confirmed).status()).isEqualTo(200);
   }
 }

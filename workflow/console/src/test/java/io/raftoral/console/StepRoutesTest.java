@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -175,7 +176,7 @@ class StepRoutesTest {
           .hasMessageContaining("504");
       awaitWaiting("charge", "debit");
       assertThat(
-              console.post("/runs/c/restart?dryRun=true", null).json().get("keyWarning").asString())
+              console.post("/runs/c/restart?dryRun=true", null).json().get("warning").asString())
           .contains("retryStep");
       down = false;
 
@@ -214,41 +215,44 @@ class StepRoutesTest {
         assertThat(console.post("/runs/item/retry-step" + query, null).json().toString())
             .contains("BAD_REQUEST", advice);
       }
-      assertThat(retryInBatch(false, "REFUSED")).contains(advice);
+      assertThat(retryInBatch(true, "REFUSED")).contains(advice);
     }
   }
 
   @Test
-  void everyRetryOfAChildWhoseParentHasContinuedWarns() {
+  void everyRetryOfAChildWhoseParentHasContinuedNeedsAConfirmation() {
     String warning = "its parent \"batch\" has continued";
     try (Worker _ = node.client().worker().handle(DEBIT, (_, call) -> book(call)).start()) {
       assertThat(node.client().start(Order::run, "batch", "batch").result()).isEqualTo("1 failed");
       long run = node.client().describe("item").summary().run();
 
-      assertThat(keyWarning("/runs/item/retry-step?dryRun=true")).contains(warning);
-      assertThat(retryInBatch(true, "REFUSED")).contains(warning);
+      assertThat(keyWarning("/runs/item/retry-step?dryRun=true", null)).contains(warning);
+      assertThat(retryInBatch(false, "REFUSED")).contains(warning);
+      assertThat(console.post("/runs/item/retry-step", null).body())
+          .contains("BAD_REQUEST", "confirm");
+      assertThat(console.post("/runs/item/retry-step?run=", null).body()).contains("run is empty");
       assertThat(node.client().describe("item").summary().run()).isEqualTo(run);
 
-      assertThat(keyWarning("/runs/item/retry-step")).contains(warning);
+      assertThat(keyWarning("/runs/item/retry-step", "{\"confirm\": true}")).contains(warning);
       assertThatThrownBy(node.client().handle("item")::result).hasMessageContaining("504");
       down = false;
-      assertThat(retryInBatch(false, "DONE")).contains(warning);
+      assertThat(retryInBatch(true, "DONE")).contains(warning);
       assertThat(node.client().handle("item", String.class).result()).isEqualTo("receipt");
       assertThat(keys).hasSize(1);
     }
   }
 
-  private String keyWarning(String path) {
-    return console.post(path, null).json().path("keyWarning").asString("");
+  private String keyWarning(String path, @Nullable String body) {
+    return console.post(path, body).json().path("keyWarning").asString("");
   }
 
   /** Returns the detail of the outcome. */
-  private String retryInBatch(boolean skipWarned, String expected) {
+  private String retryInBatch(boolean confirmed, String expected) {
     String body =
-        "{\"action\": \"RETRY_STEP\", \"ids\": [\"item\"], \"%s\": true}"
-            .formatted(skipWarned ? "skipWarned" : "onlyIfSafe");
+        "{\"action\": \"RETRY_STEP\", \"ids\": [\"item\"], \"%s\": false}"
+            .formatted(confirmed ? "skipWarned" : "onlyIfSafe");
     assertThat(console.post("/batches?dryRun=true", body).json().get("command").asString())
-        .startsWith(skipWarned ? "# Unlike the batch" : "printf");
+        .matches(command -> command.contains("--confirm") == confirmed);
     String batch = "/batches/" + console.post("/batches", body).json().get("batch").asString();
     await()
         .atMost(Duration.ofMinutes(1))

@@ -92,8 +92,14 @@ public final class RaftoralAiAutoConfiguration {
             .bind("raftoral.limits.payload", DataSize.class)
             .map(size -> Math.toIntExact(size.toBytes()))
             .orElseGet(RunLimits.DEFAULT::maxPayloadBytes);
+    LargeMedia media = (store == null ? calls : calls.withMedia(store, maxPayloadBytes)).media();
     return new DurableChat(
-        store == null ? calls : calls.withMedia(store, maxPayloadBytes),
+        new ModelCalls(
+            calls.retry(),
+            calls.timeout(),
+            budgets,
+            calls.listener(),
+            media.withCodecOf(client::getIfAvailable)),
         new ToolCalls(properties.repeatableTools()),
         properties.stream());
   }

@@ -14,7 +14,6 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -84,9 +83,9 @@ class UnrecordedAttemptTest {
       run.signal("wake", "");
       cluster.advance(ofMinutes(10));
 
-      assertThat(client.restartPlan("p", 0).warning()).isEmpty();
-      String beforehand = RestartPoint.keyWarning(client, "p", 0);
-      client.restart("p", client.restartPoint("p"));
+      assertThat(client.restartPlan("p", 0).positionRequired()).isEqualTo(warns);
+      String beforehand = client.restartPlan("p", 0).warning();
+      client.restart("p", client.restartPlan("p", 0).position());
       List<RunWarning> warnings = client.warnings("p", cluster.describe("p").summary().run());
       if (warns) {
         assertThat(beforehand).contains("step charge", "new operation key");

@@ -24,7 +24,6 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.engine.cluster.EngineConfig;
-import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -283,8 +282,7 @@ final class OutageExecution {
 
   private boolean restart(RunSummary run) {
     RestartPlan plan = client.restartPlan(MAIN, run.run());
-    boolean safe =
-        plan.warning().isEmpty() && RestartPoint.keyWarning(client, MAIN, run.run()).isEmpty();
+    boolean safe = plan.warning().isEmpty();
     if (safe) {
       log("restart at " + plan.position());
       client.restart(MAIN, plan.position(), requestId());

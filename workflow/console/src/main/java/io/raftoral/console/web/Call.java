@@ -66,6 +66,14 @@ public final class Call {
     return values.getFirst().isEmpty() ? null : values.getFirst();
   }
 
+  /** Returns a parameter that makes an action conditional, and so must not be empty if given. */
+  public @Nullable String condition(String name) {
+    if (has(name) && text(name) == null) {
+      throw ProblemException.badRequest(name + " is empty: send its value, or omit it");
+    }
+    return text(name);
+  }
+
   /** Whether a parameter is given, even if it is empty. */
   public boolean has(String name) {
     return query.containsKey(name);

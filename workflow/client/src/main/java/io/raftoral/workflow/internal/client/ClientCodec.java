@@ -238,6 +238,7 @@ public final class ClientCodec {
           out.setChangeMember(
               ClientProto.ChangeMember.newBuilder()
                   .setMemberId(change.memberId())
+                  .setNextRevision(change.nextRevision())
                   .setKind(ClusterCodec.kind(change.kind()))
                   .setNode(change.node())
                   .setAddress(change.address())
@@ -482,7 +483,8 @@ public final class ClientCodec {
                   in.getChangeMember().getNode(),
                   in.getChangeMember().getAddress(),
                   in.getChangeMember().getVote(),
-                  in.getChangeMember().getMemberId());
+                  in.getChangeMember().getMemberId(),
+                  in.getChangeMember().getNextRevision());
           case ASK_MEMBERS -> new Request.AskMembers(in.getAskMembers().getNewest());
           case ASK_CLUSTER -> new Request.AskCluster(in.getAskCluster().getBrief());
           case ASK_NODE -> new Request.AskNode(in.getAskNode().getBrief());

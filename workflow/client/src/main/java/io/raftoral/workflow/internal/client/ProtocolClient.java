@@ -1,6 +1,5 @@
 package io.raftoral.workflow.internal.client;
 
-import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ChangePage;
 import io.raftoral.workflow.ClientCall;
@@ -579,12 +578,13 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   }
 
   @Override
-  public void retryStep(String id, String step, String requestId) {
-    retryStep(
-        id, step, requestId, warning -> QueuedLog.of(ProtocolClient.class).warn("the {}", warning));
+  public void retryStep(String id, String step, String requestId, boolean confirmed) {
+    retryStep(id, step, requestId, confirmed, _ -> {});
   }
 
-  void retryStep(String id, String step, String requestId, Consumer<String> onWarning) {
+  /** Passes a risk that the caller has confirmed to {@code onWarning}. */
+  void retryStep(
+      String id, String step, String requestId, boolean confirmed, Consumer<String> onWarning) {
     try {
       endBackoff(id, step, false, requestId);
     } catch (RefusedException refused) {
@@ -604,7 +604,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
               false,
               number,
               callerIdentity,
-              RestartPoint.forRetry(this, latest, step, onWarning)));
+              RestartPoint.forRetry(this, latest, step, confirmed ? onWarning : RunTargets::refuseUnconfirmed)));
     }
   }
 
@@ -761,13 +761,14 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   /**
    * Resolves the name to a member ID first, so that a late retry cannot affect a replacement member
-   * with the same name.
+   * with the same name, or undo a later change.
    */
   private void changeMember(
       Request.ChangeMember.Kind kind, String name, String address, boolean vote) {
-    long id =
-        expected(Answer.Members.class, send(new Request.AskMembers(true))).roster().latestId(name);
-    sendCommand(new Request.ChangeMember(kind, name, address, vote, id));
+    var roster = expected(Answer.Members.class, send(new Request.AskMembers(true))).roster();
+    sendCommand(
+        new Request.ChangeMember(
+            kind, name, address, vote, roster.latestId(name), roster.revision() + 1));
   }
 
   private static String memberAddress(String name, String address) {

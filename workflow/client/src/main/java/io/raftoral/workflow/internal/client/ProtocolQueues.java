@@ -1,5 +1,6 @@
 package io.raftoral.workflow.internal.client;
 
+import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
@@ -28,7 +29,16 @@ final class ProtocolQueues implements Queues {
 
   @Override
   public Queues ifUnchanged(String revision) {
-    return new ProtocolQueues(sender, revision);
+    return new ProtocolQueues(sender, requireRevision(revision));
+  }
+
+  /** An empty revision, as from an unset shell variable, would check nothing. */
+  static String requireRevision(String revision) {
+    if (revision.isBlank()) {
+      throw new ConfigurationException(
+          "the revision is empty: pass the one that describe showed, or omit it to apply the change unchecked");
+    }
+    return revision;
   }
 
   @Override

@@ -59,7 +59,7 @@ public final class ProtocolSchedules implements Schedules {
 
   @Override
   public Schedules ifUnchanged(String revision) {
-    return new ProtocolSchedules(sender, payloads, revision);
+    return new ProtocolSchedules(sender, payloads, ProtocolQueues.requireRevision(revision));
   }
 
   @Override
@@ -139,8 +139,8 @@ public final class ProtocolSchedules implements Schedules {
   }
 
   @Override
-  public void backfill(String id, Instant from, Instant to) {
-    log(backfillWithWarning(id, from, to, () -> {}));
+  public void backfill(String id, Instant from, Instant to, boolean confirmed) {
+    log(backfillWithWarning(id, from, to, confirmed, () -> {}));
   }
 
   /**
@@ -148,8 +148,10 @@ public final class ProtocolSchedules implements Schedules {
    *
    * @param onAccepted runs before the skipped times are read
    */
-  String backfillWithWarning(String id, Instant from, Instant to, Runnable onAccepted) {
+  String backfillWithWarning(
+      String id, Instant from, Instant to, boolean confirmed, Runnable onAccepted) {
     Optional<String> expired = backfillWarning(id, from);
+    expired.filter(_ -> !confirmed).ifPresent(RunTargets::refuseUnconfirmed);
     change(id, Kind.BACKFILL, from.toEpochMilli(), to.toEpochMilli());
     onAccepted.run();
     return Stream.of(expired, droppedWarning(id, from.toEpochMilli(), to.toEpochMilli()))

@@ -9,12 +9,12 @@ import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowHandle;
+import io.raftoral.workflow.internal.payload.DecodingErrors;
 import io.raftoral.workflow.internal.restart.RestartPoint;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,21 +40,25 @@ public final class RunTargets {
     }
   }
 
-  /** Retries a step, and returns the warning instead of logging it; empty if there is none. */
-  public static String retryStep(RaftoralClient client, String id, String step, String requestId) {
+  /** Retries a step, and returns the risk that the caller has confirmed; empty if there is none. */
+  public static String retryStep(
+      RaftoralClient client, String id, String step, String requestId, boolean confirmed) {
     StringJoiner warnings = new StringJoiner("; ");
-    retryStep(client, id, step, requestId, warnings::add);
+    if (client instanceof ProtocolClient protocol) {
+      protocol.retryStep(id, step, requestId, confirmed, warnings::add);
+    } else {
+      client.retryStep(id, step, requestId, confirmed);
+    }
     return warnings.toString();
   }
 
-  /** Retries a step. {@code onWarning} is called first, and can prevent the retry by throwing. */
-  public static void retryStep(
-      RaftoralClient client, String id, String step, String requestId, Consumer<String> onWarning) {
-    if (client instanceof ProtocolClient protocol) {
-      protocol.retryStep(id, step, requestId, onWarning);
-    } else {
-      client.retryStep(id, step, requestId);
-    }
+  /** Refuses an action whose risk the operator has not confirmed. */
+  static void refuseUnconfirmed(String risk) {
+    throw new RefusedException(
+        RefusedException.Code.BAD_REQUEST,
+        "nothing was done, because the "
+            + risk
+            + ". To accept that, repeat the request with --confirm, \"confirm\": true or the argument confirmed");
   }
 
   /**
@@ -147,7 +151,8 @@ public final class RunTargets {
             Objects.requireNonNullElse(json, "null"),
             Request.CompleteStep.PREVIEW_ID);
     if (json != null && preview.problem() != null) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, preview.problem());
+      throw new RefusedException(RefusedException.Code.BAD_REQUEST,
+          DecodingErrors.open(preview.problem(), protocol.envelopes()));
     }
     return Objects.requireNonNullElse(preview.resultType(), "");
   }

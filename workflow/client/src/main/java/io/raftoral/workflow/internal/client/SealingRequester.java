@@ -17,6 +17,7 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.internal.payload.DecodingErrors;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.LargeValues;
 import io.raftoral.workflow.internal.payload.Payloads;
@@ -50,7 +51,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
     } catch (RefusedException | RequestOutcomeUnknownException refused) {
       String message = String.valueOf(refused.getMessage());
       Request asked = request instanceof Request.Strict strict ? strict.asked() : request;
-      String shown = asked instanceof Request.Query ? envelopes.showText(message) : message;
+      String opened = DecodingErrors.open(message, envelopes);
+      String shown = asked instanceof Request.Query ? envelopes.showText(opened) : opened;
       throw shown.equals(message)
           ? refused
           : new Answer.Refused(

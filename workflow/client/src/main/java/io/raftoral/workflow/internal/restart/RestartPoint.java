@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -103,11 +104,6 @@ public final class RestartPoint {
     return point;
   }
 
-  public static String keyWarning(RaftoralClient client, String id, long run) {
-    RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
-    return suggest(client, id, run, description).warning(client, description);
-  }
-
   /**
    * Whether a restart with this request ID was executed. Asks for a position that no journal has,
    * which only a duplicate gets past.
@@ -128,28 +124,23 @@ public final class RestartPoint {
     RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
     RestartPoint point = suggest(client, id, run, description);
     point.logAssumptions(id);
-    // Not part of the plan: released programs restart only if its warning is empty.
-    String newKey = point.warning(client, description);
-    if (!newKey.isEmpty()) {
-      QueuedLog.of(RestartPoint.class).warn("the suggested {}", newKey);
+    StringJoiner warning =
+        new StringJoiner(". Also, ", "workflow \"" + id + "\" has no clearly safe restart point: ", "")
+            .setEmptyValue("");
+    if (!point.doubt.isEmpty()) {
+      warning.add(point.doubt + point.childAdvice(client));
     }
-    String warning = "workflow \"" + id + "\" has no clearly safe restart point: ";
-
+    String conflict = RestartAncestors.findConflict(client, description, true);
+    Stream.of(
+            conflict.isEmpty() ? "" : RestartWarnings.ancestorContinued(id, conflict),
+            point.newKeyWarning(client, description))
+        .filter(risk -> !risk.isEmpty())
+        .forEach(risk -> warning.add("the " + risk));
     return new RestartPlan(
         point.position,
-        point.doubt.isEmpty() ? "" : warning + point.doubt + point.childAdvice(client),
-        !point.doubt.isEmpty(),
+        warning.toString(),
+        warning.length() > 0,
         point.steps.stream().map(RestartStep::preview).toList());
-  }
-
-  /** Returns the risk that does not refuse the restart; empty if there is none. */
-  private String warning(RaftoralClient client, RunDescription run) {
-    String conflict = RestartAncestors.findConflict(client, run, true);
-    String newKey = newKeyWarning(client, run);
-    return conflict.isEmpty()
-        ? newKey
-        : RestartWarnings.ancestorContinued(run.summary().workflowId(), conflict)
-            + (newKey.isEmpty() ? "" : ". Also, the " + newKey);
   }
 
   /** Names a repeated step that may take effect twice; empty if there is none. */
@@ -246,7 +237,7 @@ public final class RestartPoint {
   /**
    * Returns the position from which a finished run retries a step with the same operation key.
    *
-   * @param onWarning receives a risk that does not refuse the retry
+   * @param onWarning receives a risk that the operator has to confirm
    * @throws RefusedException if that would also repeat other steps, or one may have undone it
    */
   public static long forRetry(

@@ -55,6 +55,11 @@ public interface CommitGuard {
     return null;
   }
 
+  /** The format of the cluster, which shows what all its nodes can read. */
+  default int format() {
+    return Integer.MAX_VALUE;
+  }
+
   /** The request ID of the last message that the calling code has received; empty if none. */
   default String lastRequestId() {
     return "";

@@ -11,7 +11,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.client.RunTargets;
-import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -90,7 +89,7 @@ class ChildStepRetryTest {
     if (reaction != Reaction.REFUNDS || depth > 0) {
       // Earlier releases allowed this restart, so it only gets a warning.
       assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
-      assertThat(RestartPoint.keyWarning(cluster.client, "c0", 0)).contains(CONTINUED);
+      assertThat(cluster.client.restartPlan("c0", 0).warning()).contains(CONTINUED);
     }
   }
 
@@ -248,7 +247,8 @@ class ChildStepRetryTest {
   private void assertRetriedWithWarning(String reason) {
     var keys = cluster.calls.stream().map(call -> call.operationKey()).toList();
     String preview = RunTargets.previewRetry(cluster.client, "c0", "");
-    assertThat(RunTargets.retryStep(cluster.client, "c0", "", "retry"))
+    assertThatThrownBy(() -> cluster.client.retryStep("c0", "")).hasMessageContaining("--confirm");
+    assertThat(RunTargets.retryStep(cluster.client, "c0", "", "retry", true))
         .contains(reason)
         .isEqualTo(preview);
     cluster.racing.nodes.advance(10_000);

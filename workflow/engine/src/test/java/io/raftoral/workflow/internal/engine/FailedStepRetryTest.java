@@ -17,7 +17,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.base.OldRules;
 import io.raftoral.workflow.internal.engine.RacingCluster.Rules;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
-import io.raftoral.workflow.internal.restart.RestartPoint;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -79,7 +78,7 @@ class FailedStepRetryTest {
     cluster.run(type(this::checkout));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).contains("charge", "retryStep");
+    assertThat(cluster.client.restartPlan("w", 0).warning()).contains("charge", "retryStep");
     cluster.down.clear();
     cluster.client.restart("w", cluster.client.restartPoint("w"));
     cluster.assertBooked("reserve", "charge", "charge", "ship");
@@ -101,7 +100,7 @@ class FailedStepRetryTest {
     cluster.racing.finish();
 
     assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).contains("new operation key");
+    assertThat(cluster.client.restartPlan("w", 0).warning()).contains("new operation key");
   }
 
   @Test
@@ -119,7 +118,7 @@ class FailedStepRetryTest {
     cluster.racing.cancel();
     cluster.racing.finish();
 
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).contains("compensation-incomplete");
+    assertThat(cluster.client.restartPlan("w", 0).warning()).contains("compensation-incomplete");
   }
 
   @Test
@@ -147,7 +146,7 @@ class FailedStepRetryTest {
               return call(context, "charge");
             })));
     assertRefused("charge", "may have undone it");
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).doesNotContain("retryStep");
+    assertThat(cluster.client.restartPlan("w", 0).warning()).doesNotContain("retryStep");
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).noneMatch(warning -> warning.contains("retryStep"));
   }
@@ -271,7 +270,7 @@ class FailedStepRetryTest {
                 .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
                 .call()));
     assertRefused("charge", "every attempt was rejected");
-    assertThat(RestartPoint.keyWarning(cluster.client, "w", 0)).isEmpty();
+    assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).isEmpty();
   }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.proto.Roster;
+import io.raftoral.transport.Security;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
@@ -14,12 +16,20 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.client.Deadline;
+import io.raftoral.workflow.internal.client.RemoteClient;
+import io.raftoral.workflow.internal.client.Requester;
+import io.raftoral.workflow.internal.spi.HostPort;
+import io.raftoral.workflow.internal.wire.Answer;
+import io.raftoral.workflow.internal.wire.Request;
+import io.raftoral.workflow.internal.wire.Request.ChangeMember.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -27,7 +37,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node without options does about its files, its readiness and huge names. */
+/** What a node without options does about its files, readiness, restores and bad requests. */
 class DefaultNodeTest {
   private static final WorkflowType<String, String> ECHO =
       WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
@@ -104,6 +114,32 @@ class DefaultNodeTest {
     try (RaftoralNode node = builder.start()) {
       assertThat(node.client().clusterStatus(false).cluster()).isEqualTo("shop");
       assertThat(node.client().recovery().status().allHeld()).isTrue();
+    }
+  }
+
+  @Test
+  void aStaleCopyDoesNotRevertADrainOrAMove() {
+    try (RaftoralNode node = node(directory).start();
+        Requester stale =
+            RemoteClient.requester(
+                List.of(HostPort.parse("node", node.address())), "", Security.loopbackOnly())) {
+      Deadline deadline = Deadline.after(Duration.ofMinutes(1));
+      node.client().addNode("n2", "127.0.0.1:1", false);
+      Map<Kind, Runnable> reverts =
+          Map.of(
+              Kind.DRAIN, () -> node.client().undrainNode("n2"),
+              Kind.MOVE, () -> node.client().updateAddress("n2", "127.0.0.1:1"));
+      reverts.forEach((kind, revert) -> {
+        Roster seen = ((Answer.Members) stale.ask(new Request.AskMembers(true), deadline)).roster();
+        Request change =
+            new Request.ChangeMember(
+                kind, "n2", "127.0.0.1:2", false, seen.latestId("n2"), seen.revision() + 1);
+        assertThat(stale.ask(change, deadline)).isInstanceOf(Answer.Accepted.class);
+        assertThat(stale.ask(change, deadline)).isInstanceOf(Answer.Accepted.class);
+        revert.run();
+        assertThatThrownBy(() -> stale.ask(change, deadline))
+            .hasMessageContaining("changed after this request was made");
+      });
     }
   }
 

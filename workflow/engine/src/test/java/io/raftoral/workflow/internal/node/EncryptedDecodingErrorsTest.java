@@ -21,6 +21,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.internal.payload.DecodingErrors;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import java.nio.file.Path;
 import java.time.DayOfWeek;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
@@ -57,6 +59,14 @@ class EncryptedDecodingErrorsTest {
 
     @Update
     public void limit(int cents) {}
+
+    @Update
+    public void refund(Amount amount) {}
+
+    @Query
+    public int quote(Amount amount) {
+      return 0;
+    }
 
     @Query
     public int balance(LocalDate date) {
@@ -170,5 +180,41 @@ class EncryptedDecodingErrorsTest {
       assertThatThrownBy(() -> node.client().signal("a", "pay", "r", "{\"cents\":\"x\"}"))
           .hasMessageContaining("field cents");
     }
+  }
+
+  @Test
+  void aCopiedCiphertextRevealsNoNamesOrMessages(@TempDir Path data) {
+    try (RaftoralNode node = start(data);
+        RaftoralClient keyless =
+            RaftoralClient.connect(List.of(node.address()), Duration.ofMinutes(1))) {
+      var _ = keyless.start("account", "a", "1");
+      Map.of(
+              "{\"cents\":-1}", "must be at least 0",
+              "{\"cents\":1,\"diagnosis\":2}", "diagnosis",
+              "{\"cents\":\"x\"}", "cents")
+          .forEach((json, secret) -> {
+            String copied = Envelopes.of(codec).seal(json);
+            List<BiConsumer<RaftoralClient, String>> requests =
+                List.of(
+                    (client, value) -> client.signal("a", "pay", "r", value),
+                    (client, value) -> client.update("a", "refund", value, value),
+                    (client, value) -> client.query("a", "quote", value));
+            for (BiConsumer<RaftoralClient, String> request : requests) {
+              assertThatThrownBy(() -> request.accept(keyless.strict(), copied))
+                  .hasMessageContaining("encrypted (key k")
+                  .hasMessageNotContaining(secret);
+              assertThatThrownBy(() -> request.accept(node.client().strict(), json))
+                  .hasMessageContaining(secret);
+            }
+          });
+    }
+  }
+
+  @Test
+  void aClientDecryptsNothingElseThatARefusalQuotes() {
+    Envelopes envelopes = Envelopes.of(codec);
+    String quoted = "the encrypted value is not valid: " + envelopes.seal("4111");
+    assertThat(DecodingErrors.open("there is no queue " + quoted, envelopes))
+        .doesNotContain("4111");
   }
 }

@@ -270,7 +270,7 @@ final class Commands {
     RunInfo target = reader.info(id);
     if (target != null) {
       StaleCompletions.check(reader, target, signal);
-      checkMessageSchema(target.type(), target.version(), signal.name(), signal.update(), json);
+      checkMessageSchema(target.type(), target.version(), signal.name(), signal.update(), json, signal.json());
     }
     boolean validated = false;
     if (signal.update()) {
@@ -499,7 +499,7 @@ final class Commands {
       checkUpdateDeclared(
           startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
     }
-    checkMessageSchema(start.type(), version, startRequest.signal(), startRequest.update(), json);
+    checkMessageSchema(start.type(), version, startRequest.signal(), startRequest.update(), json, startRequest.signalJson());
     return new Command.StartWithOptions(
         start,
         startRequest.requestId(),
@@ -682,17 +682,17 @@ final class Commands {
           "the input for workflow type "
               + type.name()
               + " was written for another build: "
-              + rename);
+              + DecodingErrors.forSender(rename, config.envelopes(), input));
     }
-    checkIncoming("the input for workflow type " + type.name(), type.inputType(), inputJson);
+    checkIncoming("the input for workflow type " + type.name(), type.inputType(), inputJson, input);
     return isLossless ? canonical : inputJson;
   }
 
-  private static void checkIncoming(String what, Type type, byte[] json) {
+  private void checkIncoming(String what, Type type, byte[] json, byte[] sent) {
     try {
       IncomingJson.check(what, type, json);
     } catch (PayloadException misread) {
-      throw RequestErrors.badRequest(String.valueOf(misread.getMessage()));
+      throw RequestErrors.badRequest(DecodingErrors.forSender(misread, config.envelopes(), sent));
     }
   }
 
@@ -702,7 +702,7 @@ final class Commands {
   }
 
   /** Rejects a signal or update whose name or properties are misspelled, or another build's. */
-  private void checkMessageSchema(String workflowType, int version, String name, boolean isUpdate, byte[] json) {
+  private void checkMessageSchema(String workflowType, int version, String name, boolean isUpdate, byte[] json, byte[] sent) {
     Type type = messageType(workflowType, version, name);
     SchemaRegistry schemas = capabilities.deployments().schemas();
     SchemaChanges changes = schemas.changes(workflowType, version);
@@ -712,10 +712,11 @@ final class Commands {
     }
     if (problem != null) {
       throw RequestErrors.badRequest(
-          "\"" + name + "\" was not sent to workflow type " + workflowType + ": " + problem);
+          "\"" + name + "\" was not sent to workflow type " + workflowType + ": "
+              + (type == null ? problem : DecodingErrors.forSender(problem, config.envelopes(), sent)));
     }
     if (type != null) {
-      checkIncoming("the value of " + (isUpdate ? "update " : "signal ") + name, type, json);
+      checkIncoming("the value of " + (isUpdate ? "update " : "signal ") + name, type, json, sent);
     }
   }
 

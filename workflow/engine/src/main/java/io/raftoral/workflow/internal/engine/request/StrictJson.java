@@ -8,6 +8,7 @@ import io.raftoral.workflow.internal.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.internal.engine.lifecycle.Runs;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.store.StateReader;
+import io.raftoral.workflow.internal.payload.DecodingErrors;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.ValueReference;
@@ -152,7 +153,7 @@ public final class StrictJson {
       Payloads.ofRequests().checkFields(what, type, json);
     } catch (PayloadException unknown) {
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, String.valueOf(unknown.getMessage()));
+          RefusedException.Code.BAD_REQUEST, DecodingErrors.forSender(unknown, envelopes, stored));
     }
   }
 }

@@ -72,6 +72,7 @@ public final class Applier {
   private final QueueState queues;
   private final ExecutionState executions;
   private final DeploymentState deployments;
+  private final OperatorRequests operatorRequests;
   private Roster roster = Roster.NONE;
   private boolean groupChanged;
   private volatile LogChecksum checksum = LogChecksum.EMPTY;
@@ -94,6 +95,7 @@ public final class Applier {
     schedules = new ScheduleState(writer, signals, queues);
     starts = new Starts(writer, signals, queues);
     deployments = new DeploymentState(writer);
+    operatorRequests = new OperatorRequests(writer);
     load();
   }
 
@@ -306,6 +308,20 @@ public final class Applier {
       CommandTargets.of(command, writer).forEach(signals.cascade::catchUp);
       queues.releaseEndedRuns();
     }
+    OperatorRequests.Key request = operatorRequests.keyOf(command);
+    if (request == null) {
+      execute(command);
+    } else if (!operatorRequests.respondAgain(request)) {
+      execute(command);
+      operatorRequests.remember(request, firstEvent);
+    }
+    markResponse(command, firstEvent);
+    processEndedRuns();
+    executions.deleteEnded(firstEvent);
+    writer.deferred.endCommand();
+  }
+
+  private void execute(Command command) {
     switch (command) {
       case Command.ContinueWork work -> continueWork(work.step());
       case Command.Start start -> starts.start(start);
@@ -373,10 +389,6 @@ public final class Applier {
       case Command.RenewPermits renewal -> queues.permits().applyHeartbeat(renewal);
       case Command.RevokePermits revocation -> queues.permits().revokeExpired(revocation);
     }
-    markResponse(command, firstEvent);
-    processEndedRuns();
-    executions.deleteEnded(firstEvent);
-    writer.deferred.endCommand();
   }
 
   /** Each kind of work has its own budget, so that none starves the others or the queues. */

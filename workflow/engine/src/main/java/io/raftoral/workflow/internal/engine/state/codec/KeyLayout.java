@@ -63,6 +63,9 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'U' 5                                         run:8 next:8 last:8 ChangeRecovery: an unfinished inbox edit
  * group:8 0xFFFF 'V' run:8 depth:1 (fork:4 child:4)*           WaitingStep: a failing step
  * group:8 0xFFFF 'X'                                           Exporters: their watermarks
+ * group:8 0xFFFF 'Y' 0                                         position:4 of the next operator request in their ring
+ * group:8 0xFFFF 'Y' 1 position:4                              the digest:16 of an operator request
+ * group:8 0xFFFF 'Y' 2 digest:16                               the name of its response's status
  * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
  * group:8 0xFFFF 'T' schedule's id                             (request ID's digest:16 time:8)*: its last triggers
  * </pre>
@@ -106,6 +109,7 @@ public final class KeyLayout {
   private static final byte WAITING_STEP = 'V';
   private static final byte EXPORTERS = 'X';
   private static final byte EXECUTION = 'W';
+  private static final byte OPERATOR_REQUEST = 'Y';
   private static final byte ASLEEP = 'Z';
 
   // The kinds of record below a run's prefix.
@@ -321,6 +325,24 @@ public final class KeyLayout {
 
   private ByteBuffer deferredKey(byte part, int extraBytes) {
     return slotKey(GROUP_SLOT, DEFERRED, 1 + extraBytes).put(part);
+  }
+
+  public byte[] nextOperatorRequest() {
+    return slotKey(GROUP_SLOT, OPERATOR_REQUEST, 1).put((byte) 0).array();
+  }
+
+  public byte[] operatorRequest(int position) {
+    return slotKey(GROUP_SLOT, OPERATOR_REQUEST, 1 + Integer.BYTES)
+        .put((byte) 1)
+        .putInt(position)
+        .array();
+  }
+
+  public byte[] operatorResponse(byte[] digest) {
+    return slotKey(GROUP_SLOT, OPERATOR_REQUEST, 1 + digest.length)
+        .put((byte) 2)
+        .put(digest)
+        .array();
   }
 
   public byte[] exporters() {
