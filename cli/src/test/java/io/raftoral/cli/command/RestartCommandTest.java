@@ -14,7 +14,6 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -60,7 +59,7 @@ class RestartCommandTest {
     @SideEffect(timeout = "1m")
     void wrap() {}
 
-    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
+    @SideEffect(timeout = "1m", notOn = IllegalStateException.class)
     String ship() {
       throw new IllegalStateException("no courier");
     }

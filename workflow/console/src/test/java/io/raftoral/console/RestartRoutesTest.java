@@ -10,7 +10,6 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +50,7 @@ class RestartRoutesTest {
     @SideEffect(timeout = "1m")
     void wrap() {}
 
-    @SideEffect(timeout = "1m", retry = @Retry(attempts = 1))
+    @SideEffect(timeout = "1m", notOn = IllegalStateException.class)
     String ship() {
       throw new IllegalStateException("no courier");
     }

@@ -46,7 +46,7 @@ class SuggestedRestartPointTest {
       cluster.start(type, "w", "");
       cluster.advance(Duration.ofMinutes(1));
       isShippingDown = false;
-      cluster.client().restart("w", cluster.client().restartPoint("w"));
+      cluster.client().restart("w", cluster.client().restartPlan("w", 0).position());
       cluster.client().handle("w").result();
       return calls;
     }

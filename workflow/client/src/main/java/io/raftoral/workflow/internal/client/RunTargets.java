@@ -23,12 +23,12 @@ public final class RunTargets {
   private RunTargets() {}
 
   /**
-   * Restarts a workflow from its suggested point. A point without a warning is refused if a step
-   * has made it unsafe since.
+   * Restarts a workflow from its suggested point. It is refused if a step has made it unsafe
+   * since.
    */
   public static void restartAsPlanned(
       RaftoralClient client, String id, RestartPlan plan, LaterSignals later, String requestId) {
-    if (plan.warning().isEmpty() && client instanceof ProtocolClient protocol) {
+    if (client instanceof ProtocolClient protocol) {
       long steps =
           plan.steps().stream()
               .filter(

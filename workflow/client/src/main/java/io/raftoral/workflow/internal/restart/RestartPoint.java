@@ -161,8 +161,11 @@ public final class RestartPoint {
     if (failure.isPresent()) {
       return RestartWarnings.newKey(id, failure.get().toString());
     }
+    boolean resumesCompensation =
+        cause != null && cause.facts.hasCompensation() && sagaStart(cause) < position;
     boolean repeatsSaga =
-        last(step -> step.position > position && step.facts.hasCompensation()).isPresent();
+        !resumesCompensation
+            && last(step -> step.position > position && step.facts.hasCompensation()).isPresent();
     if (repeatsSaga && hasWarning(client, id, run.run(), RunWarning.COMPENSATION_INCOMPLETE)) {
       return RestartWarnings.incompleteCompensation(id);
     }

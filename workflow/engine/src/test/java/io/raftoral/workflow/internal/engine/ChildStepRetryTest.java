@@ -87,9 +87,7 @@ class ChildStepRetryTest {
 
     assertRefused(reaction.refusal());
     if (reaction != Reaction.REFUNDS || depth > 0) {
-      // Earlier releases allowed this restart, so it only gets a warning.
-      assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
-      assertThat(cluster.client.restartPlan("c0", 0).warning()).contains(CONTINUED);
+      assertThatThrownBy(() -> cluster.client.restartPoint("c0")).hasMessageContaining(CONTINUED);
     }
   }
 

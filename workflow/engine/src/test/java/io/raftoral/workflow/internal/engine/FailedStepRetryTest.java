@@ -74,13 +74,14 @@ class FailedStepRetryTest {
   }
 
   @Test
-  void anOrdinaryRestartWarnsAndGivesANewKeyEvenAfterARetry() {
+  void anOrdinaryRestartNeedsAPositionAndGivesANewKeyEvenAfterARetry() {
     cluster.run(type(this::checkout));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
-    assertThat(cluster.client.restartPlan("w", 0).warning()).contains("charge", "retryStep");
+    assertThatThrownBy(() -> cluster.client.restartPoint("w"))
+        .hasMessageContainingAll("charge", "retryStep");
     cluster.down.clear();
-    cluster.client.restart("w", cluster.client.restartPoint("w"));
+    cluster.client.restart("w", cluster.client.restartPlan("w", 0).position());
     cluster.assertBooked("reserve", "charge", "charge", "ship");
     assertThat(cluster.warnings()).singleElement().asString().contains("charge", "retryStep");
   }
@@ -99,7 +100,6 @@ class FailedStepRetryTest {
     cluster.racing.cancel();
     cluster.racing.finish();
 
-    assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
     assertThat(cluster.client.restartPlan("w", 0).warning()).contains("new operation key");
   }
 

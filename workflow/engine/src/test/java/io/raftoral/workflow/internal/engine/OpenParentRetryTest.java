@@ -192,7 +192,7 @@ class OpenParentRetryTest {
         .hasMessageContaining(STILL_OPEN);
 
     cluster.racing.nodes.advance(60_000);
-    cluster.client.retryStep("c0", "");
+    cluster.client.retryStep("c0", "", "retry", true);
     cluster.assertBooked("charge");
     assertThat(List.of(status("w"), status("c0"), status("cPT1M")))
         .containsOnly(RunStatus.COMPLETED);

@@ -74,7 +74,10 @@ class SuggestedRestartTest {
   }
 
   private String call(WorkflowContext context, String name) {
-    return context.sideEffect(name, String.class, _ -> book(name)).call();
+    return context
+        .sideEffect(name, String.class, _ -> book(name))
+        .notOn(List.of(IllegalStateException.class))
+        .call();
   }
 
   private String undoable(WorkflowContext context, Saga saga, String name) {
@@ -263,7 +266,7 @@ class SuggestedRestartTest {
   }
 
   @Test
-  void anEffectThatIsStillRetryingStartsAgain() {
+  void anEffectThatIsStillRetryingStartsAgainOnlyFromAGivenPosition() {
     run(
         RacingCluster.type((context, _) ->
             call(context, "charge")
@@ -271,9 +274,15 @@ class SuggestedRestartTest {
                     .sideEffect("ship", String.class, _ -> book("ship"))
                     .withRetry(RetryPolicy.exponential(9, MONTH))
                     .call()));
-    assertThat(client.restartPoint("w")).isEqualTo(1);
+    assertThat(client.restartPlan("w", 0).position()).isEqualTo(1);
+    assertRefused("w", "effect ship", "new operation key");
     cluster.cancel();
-    assertRestartCalls("ship");
+    assertRefused("w", "effect ship", "new operation key");
+    ledger.clear();
+    failing.clear();
+    client.restart("w", client.restartPlan("w", 0).position());
+    cluster.finish();
+    assertThat(ledger).containsExactly("ship");
   }
 
   @ParameterizedTest
@@ -593,7 +602,13 @@ class SuggestedRestartTest {
     client.restart("c", 0);
     cluster.finish();
     assertThat(ledger).containsExactly("charge", "refund");
-    assertRestartCalls("charge", "ship");
+    assertThat(client.restartPlan("w", 0).steps().getFirst().state().name()).isEqualTo("UNDONE");
+    if (awaited) {
+      // The run has kept its warning, which an operator has to check.
+      assertRefused("w", "compensation-incomplete");
+    } else {
+      assertRestartCalls("charge", "ship");
+    }
   }
 
   @Test
@@ -679,7 +694,7 @@ class SuggestedRestartTest {
   }
 
   @Test
-  void anInterruptedSagaStepIsRepeatedOnlyIfItWasCompensated() {
+  void anInterruptedSagaStepIsInDoubtEvenIfItWasCompensated() {
     for (boolean compensated : List.of(false, true)) {
       run(
           RacingCluster.type((context, input) ->
@@ -693,7 +708,9 @@ class SuggestedRestartTest {
       cluster.cancel();
       cluster.finish();
       if (compensated) {
-        assertThat(client.restartPlan("w", 0).warning()).isEmpty();
+        assertThat(client.restartPlan("w", 0).warning())
+            .contains("after its compensation")
+            .doesNotContain("interrupted");
       } else {
         assertDoubt("w", "interrupted");
       }
