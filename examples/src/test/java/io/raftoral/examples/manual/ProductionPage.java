@@ -3,13 +3,10 @@ package io.raftoral.examples.manual;
 import io.raftoral.examples.fulfilment.Fulfilment;
 import io.raftoral.examples.fulfilment.Fulfilment.Shop;
 import io.raftoral.examples.fulfilment.Shipment;
-import io.raftoral.raft.BootstrapPolicy;
-import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Replayer;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /** The examples of docs/production.md. */
 interface ProductionPage {
@@ -21,14 +18,10 @@ interface ProductionPage {
             .peers(peers)
             .dataDir(Path.of("/var/lib/shop"))
             .tls(Path.of("certs"))
-            .bootstrap(BootstrapPolicy.ALL)
-            .owners(Owners.EVERY_NODE)
-            .avoidSlowNodes(true)
-            .retention(Duration.ofDays(30))
             .register(Fulfilment.class, shop)
             .register(Shipment.class, shop)
             .start();
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> node.close(Duration.ofSeconds(20))));
+    Runtime.getRuntime().addShutdownHook(new Thread(node::close));
   }
 
   default void replay(Shop shop) {

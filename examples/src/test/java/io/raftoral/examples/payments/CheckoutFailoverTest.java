@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.FreePorts;
-import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
@@ -79,9 +78,6 @@ class CheckoutFailoverTest {
             .listen(listen)
             .peers(peers)
             .dataDir(data)
-            .owners(Owners.EVERY_NODE)
-            .avoidSlowNodes(true)
-            .retention(Duration.ofDays(30))
             .register(CardCheckout.class, payments)
             .start();
     nodes.put(name, node);

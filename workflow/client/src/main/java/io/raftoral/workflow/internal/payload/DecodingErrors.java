@@ -2,6 +2,11 @@ package io.raftoral.workflow.internal.payload;
 
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.internal.base.Texts;
+import java.time.DateTimeException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.databind.exc.InvalidFormatException;
+import tools.jackson.databind.exc.InvalidTypeIdException;
 
 /**
  * Words the refusals of request values. A sender may have copied a ciphertext without having its
@@ -18,7 +23,32 @@ public final class DecodingErrors {
 
   /** Returns the message for the sender of a value that cannot be decoded. */
   public static String forSender(PayloadException failure, Envelopes envelopes, byte[] sent) {
-    return forSender(String.valueOf(failure.getMessage()), envelopes, sent);
+    String message = String.valueOf(failure.getMessage());
+    boolean isEncrypted = envelopes.areSecret() && Envelopes.isSealed(sent);
+    return forSender(
+        isEncrypted && failure.getCause() instanceof JacksonException cause
+            ? withoutQuotation(message, cause)
+            : message,
+        envelopes,
+        sent);
+  }
+
+  /** Even a sender with the key may log the message, or store it as a failed outbox start. */
+  private static String withoutQuotation(String message, JacksonException cause) {
+    String quoting = String.valueOf(cause.getOriginalMessage());
+    return switch (cause) {
+      case InvalidFormatException invalid ->
+          message.replace(
+              quoting, "the encrypted value is not valid for " + invalid.getTargetType());
+      case InvalidTypeIdException ignored ->
+          message.replace(quoting, "the encrypted value names no known subtype");
+      case StreamReadException ignored ->
+          message.replace(quoting, "the encrypted value is malformed or out of range");
+      default ->
+          cause.getCause() instanceof DateTimeException
+              ? message.replace(quoting, "the encrypted value is not a valid time")
+              : message;
+    };
   }
 
   /** Returns the message for the sender of a refused value. It must end the refusal. */
