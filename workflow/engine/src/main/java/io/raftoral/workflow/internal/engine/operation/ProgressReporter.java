@@ -309,6 +309,11 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   }
 
   @Override
+  public int format() {
+    return context.services().capabilities().format();
+  }
+
+  @Override
   public String lastRequestId() {
     return branch.scope().lastRequestId;
   }
