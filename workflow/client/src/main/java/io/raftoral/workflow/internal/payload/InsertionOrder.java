@@ -91,9 +91,10 @@ final class InsertionOrder {
       if (map.size() < 2 || map instanceof SortedMap || !isDefinedFor(map.entrySet())) {
         return map;
       }
-      Map<@Nullable Object, Integer> ranks = new IdentityHashMap<>();
-      Map<@Nullable Object, @Nullable Object> ranked =
-          new TreeMap<>(Comparator.comparingInt(key -> ranks.getOrDefault(key, 0)));
+      IdentityHashMap<@Nullable Object, Integer> ranks = new IdentityHashMap<>();
+      Comparator<@Nullable Object> byRank =
+          (one, other) -> Integer.compare(ranks.getOrDefault(one, 0), ranks.getOrDefault(other, 0));
+      Map<@Nullable Object, @Nullable Object> ranked = new TreeMap<>(byRank);
       map.forEach(
           (key, value) -> {
             ranks.put(key, ranks.size());

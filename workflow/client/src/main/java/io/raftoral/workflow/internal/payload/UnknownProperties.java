@@ -184,8 +184,15 @@ public final class UnknownProperties {
   private static List<?> inOrderOf(List<?> known, List<?> target) {
     Map<Object, Object> copies = new HashMap<>();
     target.forEach(each -> copies.put(each, each));
-    List<?> aligned = known.stream().map(copies::remove).toList();
-    return aligned.contains(null) ? List.of() : aligned;
+    List<Object> aligned = new ArrayList<>();
+    for (Object each : known) {
+      Object copy = copies.remove(each);
+      if (copy == null) {
+        return List.of();
+      }
+      aligned.add(copy);
+    }
+    return List.copyOf(aligned);
   }
 
   /**

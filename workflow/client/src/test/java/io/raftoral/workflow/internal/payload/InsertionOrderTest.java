@@ -25,6 +25,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
+@SuppressWarnings("NonApiType") // the declared classes are under test
 class InsertionOrderTest {
   private static final Payloads RUNS = Payloads.of(Format.NEWEST).rejectingLoss();
 

@@ -2,10 +2,10 @@ package io.raftoral.workflow.internal.lint.scan;
 
 import io.raftoral.workflow.internal.lint.scan.Value.Known;
 import io.raftoral.workflow.lint.Rule;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,13 +98,20 @@ final class CallRules {
 
   /** Returns the class of an injected object that a LangChain4j call would use as it is, or null. */
   private static @Nullable String sharedAgentPart(MethodCall call) {
-    return !call.owner().startsWith("dev/langchain4j/")
-        ? null
-        : Stream.concat(Stream.ofNullable(call.receiver()), call.arguments().stream())
-            .map(Value::injectedType)
-            .filter(type -> type != null && AGENT_PARTS.matcher(type).matches())
-            .findFirst()
-            .orElse(null);
+    if (!call.owner().startsWith("dev/langchain4j/")) {
+      return null;
+    }
+    List<Value> operands = new ArrayList<>(call.arguments());
+    if (call.receiver() instanceof Value receiver) {
+      operands.add(receiver);
+    }
+    for (Value operand : operands) {
+      String type = operand.injectedType();
+      if (type != null && AGENT_PARTS.matcher(type).matches()) {
+        return type;
+      }
+    }
+    return null;
   }
 
   /** Whether the call's arguments ask for several threads. */
