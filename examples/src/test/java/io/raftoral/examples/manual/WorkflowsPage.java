@@ -30,6 +30,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.annotation.WorkflowSchedule;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -71,6 +72,12 @@ interface WorkflowsPage {
     public String run(int number) {
       return "part " + number;
     }
+  }
+
+  @DistributedWorkflow
+  @WorkflowSchedule(cron = "0 2 * * *", zone = "Europe/Paris", runTimeout = "4h")
+  class Billing {
+    public void run() {}
   }
 
   @DistributedWorkflow

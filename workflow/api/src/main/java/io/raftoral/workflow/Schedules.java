@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * fail. The workflow ID is the schedule ID followed by {@code @} and the due time, such as {@code
  * report@2027-01-31T05:00:00Z}.
  *
- * <p>Every modifying method returns once the change is committed, and can be retried.
+ * <p>Every modifying method but {@code declare} returns once the change is committed, and can be retried.
  */
 public interface Schedules {
   /**
@@ -157,6 +157,62 @@ public interface Schedules {
           C third,
           ScheduleOptions options) {
     putOf(id, timing, options, entry, first, second, third);
+  }
+
+  /**
+   * Declares a schedule at startup. Unlike {@code put}, this needs no quorum: after three seconds,
+   * it returns and continues in the background, until it succeeds or the client is closed.
+   *
+   * <p>An unchanged declaration does not undo an operator's change. One that a newer declaration
+   * has replaced, as in an old instance during a rollout, waits until all nodes have the same build
+   * of the workflow. If that build has not changed, it also waits until the newer one is an hour
+   * old.
+   *
+   * @throws RefusedException as {@code put} does. A refusal in the background is logged
+   */
+  <I> void declare(
+      String id,
+      ScheduleTiming timing,
+      WorkflowType<I, ? extends @Nullable Object> type,
+      I input,
+      ScheduleOptions options);
+
+  /** Declares a schedule for an entry method with no parameters. */
+  @SuppressWarnings("overloads") // a method reference says which one is meant
+  default <W, R extends @Nullable Object> void declare(
+      String id, ScheduleTiming timing, Entry.None<W, R> entry, ScheduleOptions options) {
+    declareOf(id, timing, options, entry);
+  }
+
+  /** Declares a schedule for an entry method with one parameter. */
+  @SuppressWarnings("overloads") // a method reference says which one is meant
+  default <W, A extends @Nullable Object, R extends @Nullable Object> void declare(
+      String id, ScheduleTiming timing, Entry.One<W, A, R> entry, A input, ScheduleOptions options) {
+    declareOf(id, timing, options, entry, input);
+  }
+
+  /** Declares a schedule for a void entry method with no parameters. */
+  @SuppressWarnings("overloads") // a method reference says which one is meant
+  default <W> void declare(
+      String id, ScheduleTiming timing, Entry.NoneVoid<W> entry, ScheduleOptions options) {
+    declareOf(id, timing, options, entry);
+  }
+
+  /** Declares a schedule for a void entry method with one parameter. */
+  @SuppressWarnings("overloads") // a method reference says which one is meant
+  default <W, A extends @Nullable Object> void declare(
+      String id, ScheduleTiming timing, Entry.OneVoid<W, A> entry, A input, ScheduleOptions options) {
+    declareOf(id, timing, options, entry, input);
+  }
+
+  private void declareOf(
+      String id,
+      ScheduleTiming timing,
+      ScheduleOptions options,
+      Serializable entry,
+      @Nullable Object... input) {
+    AnnotatedClasses.PlainStart start = Providers.annotated().plain(entry, input);
+    declare(id, timing, start.type(), start.input(), options);
   }
 
   private void putOf(

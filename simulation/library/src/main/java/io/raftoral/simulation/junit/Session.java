@@ -345,13 +345,15 @@ final class Session {
     nodes.forEach(node -> restartWith(node, Setup.replace(setup.typesOf(node), build)));
   }
 
-  /** Undoes the most recent deployment that has not been undone. */
-  void rollBack() {
+  /** Undoes the most recent deployment that has not been undone, and returns the restored types. */
+  List<WorkflowType<?, ?>> rollBack() {
     if (rollbacks.isEmpty()) {
       throw new IllegalStateException(
           "there is no deployment to roll back; call deploy or deployTo first");
     }
-    rollbacks.pop().forEach(this::restartWith);
+    Map<Integer, List<WorkflowType<?, ?>>> previous = rollbacks.pop();
+    previous.forEach(this::restartWith);
+    return previous.values().stream().flatMap(List::stream).toList();
   }
 
   private void restartWith(int node, List<WorkflowType<?, ?>> types) {

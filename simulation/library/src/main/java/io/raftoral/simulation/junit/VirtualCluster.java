@@ -23,6 +23,7 @@ import io.raftoral.workflow.internal.client.ProtocolClient;
 import io.raftoral.workflow.internal.client.SealingRequester;
 import io.raftoral.workflow.internal.engine.WorkflowEngine;
 import io.raftoral.workflow.internal.engine.read.RunEnd;
+import io.raftoral.workflow.internal.node.AnnotatedSchedule;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.spi.AnnotatedClasses;
@@ -146,6 +147,7 @@ public class VirtualCluster implements AutoCloseable {
     allowedBugs.forEach(currentSession.userErrors()::allowBugs);
     settings.workers.forEach(currentSession.workers()::supervise);
     settings.queues.forEach((name, limits) -> reliableClient().queues().declare(name, limits));
+    declareSchedules(settings.types);
     try {
       settings.attachments.forEach(part -> attached.push(part.apply(this)));
     } catch (RuntimeException | Error failed) {
@@ -595,6 +597,11 @@ public class VirtualCluster implements AutoCloseable {
    */
   public void deployTo(List<String> nodes, WorkflowType<?, ?>... changed) {
     session().deploy(nodes.stream().map(this::number).toList(), List.of(changed));
+    declareSchedules(List.of(changed));
+  }
+
+  private void declareSchedules(List<WorkflowType<?, ?>> types) {
+    AnnotatedSchedule.of(types).forEach(each -> each.declaration(reliableClient()).attempt());
   }
 
   /**
@@ -623,7 +630,7 @@ public class VirtualCluster implements AutoCloseable {
    * @throws IllegalStateException if there is no deployment to undo
    */
   public void rollBack() {
-    session().rollBack();
+    declareSchedules(session().rollBack());
   }
 
   /** Returns the names of all nodes. */

@@ -93,6 +93,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   static final Payloads PAYLOADS = Payloads.ofRequests();
 
   private final Requester requester;
+  private volatile boolean isClosed;
 
   /** The default request timeout. */
   private final Duration timeout;
@@ -1018,7 +1019,15 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public Schedules schedules() {
-    return new ProtocolSchedules(this::ask, PAYLOADS);
+    return new ProtocolSchedules(this::ask, PAYLOADS, this::declare);
+  }
+
+  private void declare(ScheduleDeclaration declaration) {
+    if (requester.needsCallerThread()) {
+      declaration.attempt();
+    } else {
+      declaration.startAndWait(() -> isClosed);
+    }
   }
 
   @Override
@@ -1118,6 +1127,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   @Override
   public void close() {
+    isClosed = true;
     requester.close();
   }
 

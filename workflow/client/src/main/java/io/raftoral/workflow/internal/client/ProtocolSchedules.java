@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,16 +43,21 @@ public final class ProtocolSchedules implements Schedules {
 
   private final Function<Request, Answer> sender;
   private final Payloads payloads;
+  private final Consumer<ScheduleDeclaration> declarer;
 
   /** The revision that a schedule must have for a change to be accepted; empty for any. */
   private final String expectedRevision;
 
-  ProtocolSchedules(Function<Request, Answer> sender, Payloads payloads) {
-    this(sender, payloads, "");
+  ProtocolSchedules(Function<Request, Answer> sender, Payloads payloads, Consumer<ScheduleDeclaration> declarer) {
+    this(sender, payloads, declarer, "");
   }
 
   private ProtocolSchedules(
-      Function<Request, Answer> sender, Payloads payloads, String expectedRevision) {
+      Function<Request, Answer> sender,
+      Payloads payloads,
+      Consumer<ScheduleDeclaration> declarer,
+      String expectedRevision) {
+    this.declarer = declarer;
     this.sender = sender;
     this.payloads = payloads;
     this.expectedRevision = expectedRevision;
@@ -59,7 +65,8 @@ public final class ProtocolSchedules implements Schedules {
 
   @Override
   public Schedules ifUnchanged(String revision) {
-    return new ProtocolSchedules(sender, payloads, ProtocolQueues.requireRevision(revision));
+    return new ProtocolSchedules(
+        sender, payloads, declarer, ProtocolQueues.requireRevision(revision));
   }
 
   @Override
@@ -80,6 +87,24 @@ public final class ProtocolSchedules implements Schedules {
       I input,
       ScheduleOptions options) {
     send(id, timing, type.name(), json(id, type, input), options, true);
+  }
+
+  @Override
+  public <I> void declare(
+      String id,
+      ScheduleTiming timing,
+      WorkflowType<I, ? extends @Nullable Object> type,
+      I input,
+      ScheduleOptions options) {
+    declarer.accept(
+        declaration(id, timing, type.name(), Payloads.text(json(id, type, input)), options));
+  }
+
+  /** Returns a declaration that has not been sent yet. */
+  public ScheduleDeclaration declaration(
+      String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options) {
+    Schedules declaring = ifUnchanged(Request.CreateSchedule.DECLARED);
+    return new ScheduleDeclaration(id, () -> declaring.put(id, timing, type, inputJson, options));
   }
 
   private <I> byte[] json(String id, WorkflowType<I, ? extends @Nullable Object> type, I input) {

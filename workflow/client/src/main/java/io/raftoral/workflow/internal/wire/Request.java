@@ -651,6 +651,12 @@ public sealed interface Request {
    */
   record CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen)
       implements Command {
+    /**
+     * The expected revision of a declaration. No schedule has it, so a cluster refuses the request
+     * until it has format 11.
+     */
+    public static final String DECLARED = "declared";
+
     /** Creates a request that does not replace an existing schedule. */
     public CreateSchedule(Schedule schedule, String requestId) {
       this(schedule, requestId, false, "");

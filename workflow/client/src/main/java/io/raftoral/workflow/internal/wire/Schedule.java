@@ -8,6 +8,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -526,7 +527,15 @@ public record Schedule(
 
   /** Returns a fingerprint of the schedule's settings. */
   private String settingsFingerprint() {
-    Progress pauseState = Progress.NONE.pause(progress.paused);
+    return HexFormat.of().toHexDigits(hash(createdMs, Progress.NONE.pause(progress.paused)));
+  }
+
+  /** Returns a hash of what {@link #sameAs} compares. */
+  public long definitionHash() {
+    return hash(0, Progress.NONE);
+  }
+
+  private long hash(long sinceMs, Progress pauseState) {
     byte[] bytes =
         new Schedule(
                 id,
@@ -536,7 +545,7 @@ public record Schedule(
                 overlap,
                 catchUpMs,
                 headers,
-                createdMs,
+                sinceMs,
                 pauseState,
                 "",
                 queue,
@@ -546,8 +555,7 @@ public record Schedule(
             .encode()
             .toByteArray();
     try {
-      return HexFormat.of()
-          .formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, Long.BYTES);
+      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes)).getLong();
     } catch (NoSuchAlgorithmException missing) {
       throw new IllegalStateException("every Java platform has SHA-256", missing);
     }

@@ -28,6 +28,7 @@ import io.raftoral.workflow.internal.support.Futures;
 import io.raftoral.workflow.internal.wire.Answer;
 import io.raftoral.workflow.internal.wire.Request;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -166,6 +167,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
       NodeSettings settings,
       NodeEnvironment environment,
       ConsoleProvider.@Nullable Console console) {
+    List<AnnotatedSchedule> schedules = AnnotatedSchedule.of(settings.types());
     ListenerThread listener = new ListenerThread(settings.name(), settings.listener());
     RunningNode node;
     try {
@@ -187,6 +189,13 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         node.address(),
         node.components.members.self().address(),
         settings.dataDir());
+    for (AnnotatedSchedule schedule : schedules) {
+      // A build that fails its replay check is never ready, and so changes no schedule.
+      var _ =
+          schedule
+              .declaration(node.client)
+              .start(node::isReady, () -> node.state.get() != State.RUNNING);
+    }
     return node;
   }
 

@@ -6,9 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.WorkflowSchedule;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +28,32 @@ class StartupDuringRolloutTest {
       WorkflowType.of("echo", 1, String.class, String.class, (context, text) -> text);
 
   @TempDir Path directory;
+
+  @DistributedWorkflow
+  @WorkflowSchedule(every = "1s")
+  public static class Tick {
+    public void run() {}
+  }
+
+  @Test
+  void declarationsContinueInTheBackgroundUntilThereIsAQuorum() {
+    try (TestCluster cluster = new TestCluster(directory, 3, ECHO)) {
+      cluster.others = (_, builder) -> builder.register(Tick.class);
+      Schedules schedules = cluster.start("n1").client().schedules();
+      schedules.declare(
+          "echo", ScheduleTiming.every(Duration.ofSeconds(1)), ECHO, "", ScheduleOptions.DEFAULT);
+      var _ = cluster.start("n2");
+      var _ = cluster.start("n3");
+      await()
+          .atMost(TestCluster.MAX_WAIT)
+          .ignoreExceptionsInstanceOf(RefusedException.class)
+          .untilAsserted(() ->
+              assertThat(schedules.list())
+                  .filteredOn(schedule -> schedule.started() > 0)
+                  .extracting(ScheduleDescription::id)
+                  .containsExactly("Tick", "echo"));
+    }
+  }
 
   @Test
   void aScheduleIsAcceptedOnTheFirstNodeAndAStartOnceTheLastHasTheType() {

@@ -92,9 +92,9 @@ public final class Applier {
             (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason),
             signals.cascade::catchUp);
     executions = new ExecutionState(writer, queues.permits().executions());
-    schedules = new ScheduleState(writer, signals, queues);
     starts = new Starts(writer, signals, queues);
     deployments = new DeploymentState(writer);
+    schedules = new ScheduleState(writer, signals, queues, deployments);
     operatorRequests = new OperatorRequests(writer);
     load();
   }

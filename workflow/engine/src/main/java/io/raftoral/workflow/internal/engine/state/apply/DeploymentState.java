@@ -115,14 +115,26 @@ public final class DeploymentState {
 
   /** An acceptance also covers what the old code records until the rollout is complete. */
   private AcceptedChanges.Change closeIfDeployed(AcceptedChanges.Change change, Rollouts rollouts) {
-    boolean isRollingOut =
-        rollouts.types().entrySet().stream()
-            .anyMatch(each ->
-                each.getKey().type().equals(change.getType())
-                    && each.getValue().codeSince() == null);
-    return isRollingOut || change.getUntilMs() != RunHead.NEVER
+    return change.getUntilMs() != RunHead.NEVER
+            || deployedSinceMs(rollouts, change.getType()) == RunHead.NEVER
         ? change
         : change.toBuilder().setUntilMs(writer.clockMs()).build();
+  }
+
+  /** Returns since when the members have had the same code of a type, or {@code NEVER}. */
+  long deployedSinceMs(String type) {
+    return deployedSinceMs(Objects.requireNonNullElse(snapshot.rollouts, Rollouts.NONE), type);
+  }
+
+  private static long deployedSinceMs(Rollouts rollouts, String type) {
+    return rollouts.types().entrySet().stream()
+        .filter(each -> each.getKey().type().equals(type))
+        .mapToLong(each ->
+            each.getValue().codeSince() instanceof Rollouts.Since since
+                ? since.timeMs()
+                : RunHead.NEVER)
+        .max()
+        .orElse(0);
   }
 
   void update() {

@@ -41,6 +41,7 @@ record OperatorRequests(StateWriter writer) {
           case Command.ChangeQueue c ->
               key(c.request(), "queue " + c.request().kind().name() + " " + c.request().seen());
           case Command.PauseType c -> key(c.request(), "type " + c.request().resume());
+          case Command.AcceptChange c -> key(c.request(), "accept " + c.request().name());
           case Command.ChangeExporter c ->
               key(c.request(), "exporter " + c.request().kind().name() + " " + c.request().name());
           case Command.ChangeRecovery c -> key(c.request(), "hold " + c.request().kind().name());

@@ -13,6 +13,8 @@ import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.engine.state.queue.QueueState;
 import io.raftoral.workflow.internal.engine.state.store.OpenRun;
 import io.raftoral.workflow.internal.engine.state.store.StateWriter;
+import io.raftoral.workflow.internal.wire.Format;
+import io.raftoral.workflow.internal.wire.Request;
 import io.raftoral.workflow.internal.wire.Schedule;
 import io.raftoral.workflow.internal.wire.ScheduleSkips;
 import java.time.Instant;
@@ -41,15 +43,17 @@ final class ScheduleState {
   private final Signals signals;
   private final QueueState queues;
   private final ScheduleTriggers triggers;
+  private final ScheduleDeclarations declarations;
 
   /** The number of schedules. Counting them reads all their inputs, so no command does that. */
   private long count;
 
-  ScheduleState(StateWriter writer, Signals signals, QueueState queues) {
+  ScheduleState(StateWriter writer, Signals signals, QueueState queues, DeploymentState deployments) {
     this.writer = writer;
     this.signals = signals;
     this.queues = queues;
     triggers = new ScheduleTriggers(writer);
+    declarations = new ScheduleDeclarations(writer, deployments);
   }
 
   void load() {
@@ -92,6 +96,7 @@ final class ScheduleState {
     }
     writer.delete(writer.keys.schedule(schedule.id()));
     triggers.clear(schedule.id());
+    declarations.clear(schedule.id());
     count--;
     writer.events.add(new Applied.ScheduleChanged(schedule.id(), null, "", 0));
   }
@@ -100,10 +105,16 @@ final class ScheduleState {
     Schedule definition = c.schedule();
     Schedule existing = writer.schedule(definition.id());
     Applied.RequestStatus status;
-    if (existing != null && existing.sameAs(definition)) {
+    boolean isDeclared =
+        writer.meta.format() >= Format.ELEVENTH
+            && c.expectedRevision().equals(Request.CreateSchedule.DECLARED);
+    boolean isLatest = isDeclared && declarations.isLatest(definition);
+    if (existing != null && (isLatest || existing.sameAs(definition))) {
       status = Applied.RequestStatus.KNOWN;
-    } else if (!c.expectedRevision().isEmpty()
-        && (existing == null || !existing.isAs(c.expectedRevision(), false))) {
+    } else if (isDeclared
+        ? declarations.mayUndoRollout(definition)
+        : !c.expectedRevision().isEmpty()
+            && (existing == null || !existing.isAs(c.expectedRevision(), false))) {
       status = Applied.RequestStatus.SCHEDULE_CHANGED;
     } else if (OldLogRule.SCHEDULE_QUEUE_CHECKS.isIn(writer.meta.format())
         && !missingQueue(definition).isEmpty()) {
@@ -127,6 +138,11 @@ final class ScheduleState {
               : c.timeMs();
       put(null, definition.with(withLastDueTime(definition.progress(), passedMs)));
       status = Applied.RequestStatus.ACCEPTED;
+    }
+    if (isDeclared
+        && !isLatest
+        && (status == Applied.RequestStatus.ACCEPTED || status == Applied.RequestStatus.KNOWN)) {
+      declarations.add(definition);
     }
     writer.events.add(new Applied.RequestHandled(definition.id(), c.requestId(), status));
   }

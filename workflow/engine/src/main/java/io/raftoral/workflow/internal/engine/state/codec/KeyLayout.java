@@ -67,6 +67,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'Y' 1 position:4                              the digest:16 of an operator request
  * group:8 0xFFFF 'Y' 2 digest:16                               the name of its response's status
  * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
+ * group:8 0xFFFF 'E' schedule's id                             changed:8 (hash:8)*: its last declarations
  * group:8 0xFFFF 'T' schedule's id                             (request ID's digest:16 time:8)*: its last triggers
  * </pre>
  *
@@ -105,6 +106,7 @@ public final class KeyLayout {
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
   private static final byte TRIGGERS = 'T';
+  private static final byte DECLARATIONS = 'E';
   private static final byte DEFERRED = 'U';
   private static final byte WAITING_STEP = 'V';
   private static final byte EXPORTERS = 'X';
@@ -214,6 +216,11 @@ public final class KeyLayout {
   public byte[] scheduleTriggers(String id) {
     byte[] bytes = bytes(id);
     return slotKey(GROUP_SLOT, TRIGGERS, bytes.length).put(bytes).array();
+  }
+
+  public byte[] scheduleDeclarations(String id) {
+    byte[] bytes = bytes(id);
+    return slotKey(GROUP_SLOT, DECLARATIONS, bytes.length).put(bytes).array();
   }
 
   public Range schedules() {
