@@ -21,7 +21,8 @@ final class Callers {
   private volatile @Nullable String illegalCallMessage;
 
   /** A side effect's thread that waits for a condition or a wall-clock deadline. */
-  private record Waiter(EngineThread thread, long untilMs, BooleanSupplier condition) {
+  private record Waiter(
+      EngineThread thread, long untilMs, boolean isIdleClient, BooleanSupplier condition) {
     private boolean isConditionMet() {
       try {
         return condition.getAsBoolean();
@@ -85,14 +86,14 @@ final class Callers {
    * Parks the calling side effect until a condition holds. Time is not skipped past {@code
    * untilMs}.
    */
-  void await(long untilMs, BooleanSupplier condition) {
+  void await(long untilMs, boolean isIdleClient, BooleanSupplier condition) {
     SimRuntime runtime = SimRuntime.ofEffect();
     while (runtime != null && !condition.getAsBoolean()) {
       if (Thread.currentThread().isInterrupted()) {
         throw new IllegalStateException(
             "the side effect was interrupted while it waited for the simulated cluster");
       }
-      Waiter waiter = new Waiter(runtime.current(), untilMs, condition);
+      Waiter waiter = new Waiter(runtime.current(), untilMs, isIdleClient, condition);
       waiters.add(waiter);
       runtime.park();
       waiters.remove(waiter);
@@ -106,6 +107,11 @@ final class Callers {
       first = Math.min(first, each.untilMs());
     }
     return first;
+  }
+
+  /** Returns how many concurrent clients are in a wait that lets time be skipped. */
+  long idleClients() {
+    return waiters.stream().filter(Waiter::isIdleClient).count();
   }
 
   /** Wakes the waiters whose conditions hold. */

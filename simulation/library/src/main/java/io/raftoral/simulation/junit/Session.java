@@ -52,7 +52,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -149,6 +152,7 @@ final class Session {
   private final SimulatedWorkers workers;
   private final ExternalCalls externalCalls;
   private final BackgroundJobs jobs;
+  private final ConcurrentClients clients;
 
   // Null without a fault plan.
 
@@ -210,6 +214,7 @@ final class Session {
     userErrors = new UserErrors(control, settings.types);
     operatorWaits = new OperatorWaits(control, envelopes);
     workers = new SimulatedWorkers(this, world, settings.threads, envelopes);
+    clients = new ConcurrentClients(world, workers::newClientProcess);
     if (planned == null) {
       faults = null;
       stepRecorder = null;
@@ -422,6 +427,20 @@ final class Session {
     return externalCalls;
   }
 
+  /** Runs clients until all have ended, or one has failed. */
+  void runConcurrently(List<Runnable> bodies) {
+    List<FutureTask<?>> outcomes = bodies.stream().<FutureTask<?>>map(clients::start).toList();
+    Predicate<FutureTask<?>> hasFailed = each -> each.state() == Future.State.FAILED;
+    await(
+        "the end of the concurrent clients",
+        () -> outcomes.stream().allMatch(Future::isDone) || outcomes.stream().anyMatch(hasFailed));
+    for (FutureTask<?> outcome : outcomes) {
+      if (hasFailed.test(outcome)) {
+        throw VirtualCluster.<RuntimeException>rethrow(outcome.exceptionNow());
+      }
+    }
+  }
+
   BackgroundJobs jobs() {
     return jobs;
   }
@@ -627,7 +646,7 @@ final class Session {
     long until = world.nowNanos() + duration.toNanos();
     BooleanSupplier stopCondition = () -> world.nowNanos() >= until || done.getAsBoolean();
     if (callers.isCalledFromEffect()) {
-      callers.await(Long.MAX_VALUE, stopCondition);
+      callers.await(Long.MAX_VALUE, false, stopCondition);
     } else {
       callers.enter(() -> {
         for (jobs.runDue(); !stopCondition.getAsBoolean(); jobs.runDue()) {
@@ -641,7 +660,7 @@ final class Session {
   /** Runs events until the condition holds. Skips idle time, but not past {@code untilMs}. */
   private void runSkippingIdleTime(long untilMs, BooleanSupplier stopCondition) {
     if (callers.isCalledFromEffect()) {
-      callers.await(untilMs, stopCondition);
+      callers.await(untilMs, ConcurrentClients.isCurrentThread(), stopCondition);
     } else {
       callers.enter(() -> {
         for (jobs.runDue(); !stopCondition.getAsBoolean(); jobs.runDue()) {
@@ -676,6 +695,7 @@ final class Session {
       if (skip >= MIN_SKIP_NANOS
           && skip < Long.MAX_VALUE
           && !workers.isBusy()
+          && (clients.running() == 0 || clients.running() == callers.idleClients())
           && !isSkippingPaused()) {
         skipNanos = skip;
       }

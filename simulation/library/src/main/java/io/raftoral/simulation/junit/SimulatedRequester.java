@@ -61,6 +61,7 @@ final class SimulatedRequester implements Requester {
   @SuppressWarnings("ReferenceEquality") // one call's requests share the object
   public Answer ask(Request request, Deadline deadline) {
     Session session = cluster.session();
+    ConcurrentClients.think();
     session.awaitJobs();
     // A job would only repeat its request, while the test's next one overtook it.
     boolean mayFailNow = mayFail && !session.jobs().isRunning();

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.junit;
 
 import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.simulation.world.World;
 import io.raftoral.workflow.TaskStatus;
@@ -37,6 +38,7 @@ final class SimulatedWorkers implements SimWorker.Environment {
 
   private final List<SimWorker> supervisedProcesses = new ArrayList<>();
   private int processCount;
+  private int clientCount;
 
   SimulatedWorkers(Session session, World world, EngineThreads.Kind threads, Envelopes envelopes) {
     this.session = session;
@@ -65,6 +67,13 @@ final class SimulatedWorkers implements SimWorker.Environment {
     process.connectTo(session.externalCalls());
     processes.add(process);
     return process;
+  }
+
+  /** Creates a process outside the cluster that is no worker, and is never killed. */
+  SimRuntime newClientProcess() {
+    SimWorker process = new SimWorker(world, "client." + ++clientCount, this, threads);
+    process.connectTo(session.externalCalls());
+    return process.runtime();
   }
 
   /** Kills all workers, and replaces the supervised ones. */

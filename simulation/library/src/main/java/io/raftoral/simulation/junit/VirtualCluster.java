@@ -285,6 +285,15 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
+   * Runs several clients of the cluster concurrently, and returns when all have ended. The seed or
+   * the {@link FaultPlan} decides how their requests interleave, which finds a client that acts on
+   * a query's stale result. The first exception of a client propagates.
+   */
+  public void concurrently(Runnable... clients) {
+    session().runConcurrently(List.of(clients));
+  }
+
+  /**
    * Lets the {@link FaultPlan} begin no more faults, and advances virtual time until the others,
    * including outages, have ended. A step's next retry may still be a backoff away. Without a plan,
    * it does nothing.
@@ -296,7 +305,7 @@ public class VirtualCluster implements AutoCloseable {
   /**
    * Returns a client for the simulated cluster, with the same API as in production. Each call
    * advances virtual time until its response arrives, and timeouts are in virtual time. Use it only
-   * on the test's thread or in side effects.
+   * on the test's thread, in side effects or in {@link #concurrently}.
    *
    * <p>Under a {@link FaultPlan}, a call may throw a retryable {@link RefusedException}, or a
    * {@link io.raftoral.workflow.RequestOutcomeUnknownException} whether or not it has taken effect.

@@ -18,9 +18,11 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -160,6 +162,7 @@ final class ServerRun {
           var _ = call(step);
         }
       }
+      case READ_OWN_WRITE -> readOwnWrite(step, Objects.requireNonNull(step.ownRead));
       case CRASH, POWER_CUT -> crash(step);
       case PARTITION -> {
         network.partition(step.servers, nanos);
@@ -170,6 +173,23 @@ final class ServerRun {
     faultsEndNanos =
         Math.max(
             faultsEndNanos, step.kind == ServerStep.Kind.ADVANCE ? 0 : world.nowNanos() + nanos);
+  }
+
+  private void readOwnWrite(ServerStep step, ServerStep.OwnRead own) {
+    runUntil("pending requests to end", inFlight::isEmpty);
+    if (server(step).isUp()) {
+      CompletableFuture<byte[]> write =
+          call(ServerStep.submit(step.servers.getFirst(), step.payload()));
+      runUntil(step + " to end", write::isDone);
+      // The checker takes operations that touch in time as concurrent.
+      advance(1);
+      if (!write.isCompletedExceptionally() && server(own.read()).isUp()) {
+        long minSequence = own.minSequence().applyAsLong(server(step).replica().appliedSequence());
+        CompletableFuture<byte[]> read =
+            call(own.read(), (replica, query) -> replica.readLocal(query, minSequence));
+        runUntil(step + " to end", read::isDone);
+      }
+    }
   }
 
   private void recordFault(int server, long nanos, String begins, String ends) {
@@ -199,12 +219,17 @@ final class ServerRun {
   }
 
   private CompletableFuture<byte[]> call(ServerStep step) {
+    return call(step, ServerReplica::read);
+  }
+
+  private CompletableFuture<byte[]> call(
+      ServerStep step, BiFunction<ServerReplica, byte[], CompletableFuture<byte[]>> reader) {
     Request request = new Request(requests++, step, world.nowNanos());
     inFlight.add(request);
     ServerReplica replica = server(step).replica();
     CompletableFuture<byte[]> result =
         step.isRead()
-            ? replica.read(step.payload())
+            ? reader.apply(replica, step.payload())
             : replica.submit(
                 usesContext
                     ? ObservedStateMachine.numbered(request.number(), step.payload())

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.raftoral.server.CommandContext;
 import io.raftoral.server.RaftStateMachine;
@@ -9,6 +10,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,7 @@ public final class ServerStep {
   enum Kind {
     SUBMIT,
     READ,
+    READ_OWN_WRITE,
     CRASH,
     POWER_CUT,
     PARTITION,
@@ -36,8 +39,13 @@ public final class ServerStep {
   private final byte[] payload;
   private final @Nullable CommandContext context;
 
+  /** Set only in a {@link #readOwnWrite}. */
+  final @Nullable OwnRead ownRead;
+
+  record OwnRead(ServerStep read, LongUnaryOperator minSequence) {}
+
   private ServerStep(Kind kind, List<Integer> servers, byte[] payload, Duration duration) {
-    this(kind, servers, payload, duration, null);
+    this(kind, servers, payload, duration, null, null);
   }
 
   private ServerStep(
@@ -45,7 +53,8 @@ public final class ServerStep {
       List<Integer> servers,
       byte[] payload,
       Duration duration,
-      @Nullable CommandContext context) {
+      @Nullable CommandContext context,
+      @Nullable OwnRead ownRead) {
     if (duration.isNegative() || duration.compareTo(Duration.ofHours(1)) > 0) {
       throw new IllegalArgumentException(
           "a step lasts from zero to one hour, but this one " + duration);
@@ -55,6 +64,7 @@ public final class ServerStep {
     this.payload = payload.clone();
     this.duration = duration;
     this.context = context;
+    this.ownRead = ownRead;
   }
 
   /** Submits a command to a server. */
@@ -65,6 +75,20 @@ public final class ServerStep {
   /** Reads from a server. */
   public static ServerStep read(int server, byte[] query) {
     return new ServerStep(Kind.READ, List.of(server), query, Duration.ZERO);
+  }
+
+  /**
+   * Submits a command, and then reads with {@code readLocal}, as a client that expects to see its
+   * own write. The step runs alone, so the history is linearizable only if the read sees the write.
+   *
+   * @param minSequence returns the read's {@code minSequence}, given the {@code appliedSequence()}
+   *     of the server that has completed the command
+   */
+  public static ServerStep readOwnWrite(
+      int server, byte[] command, int reader, byte[] query, LongUnaryOperator minSequence) {
+    OwnRead read = new OwnRead(read(reader, query), minSequence);
+    return new ServerStep(
+        Kind.READ_OWN_WRITE, List.of(server, reader), command, Duration.ZERO, null, read);
   }
 
   /** Kills a server's process, and restarts it with a new state machine after {@code downtime}. */
@@ -102,7 +126,7 @@ public final class ServerStep {
   }
 
   ServerStep withContext(CommandContext applied) {
-    return new ServerStep(kind, servers, payload, duration, applied);
+    return new ServerStep(kind, servers, payload, duration, applied, ownRead);
   }
 
   byte[] applyTo(RaftStateMachine machine) {
@@ -110,7 +134,7 @@ public final class ServerStep {
   }
 
   boolean isRequest() {
-    return kind == Kind.SUBMIT || kind == Kind.READ;
+    return kind == Kind.SUBMIT || kind == Kind.READ || kind == Kind.READ_OWN_WRITE;
   }
 
   /** Returns the command or the query; empty for other steps. */
@@ -124,6 +148,8 @@ public final class ServerStep {
     return switch (kind) {
       case SUBMIT -> "submit(" + servers.getFirst() + ", " + show(payload) + ")";
       case READ -> "read(" + servers.getFirst() + ", " + show(payload) + ")";
+      case READ_OWN_WRITE ->
+          submit(servers.getFirst(), payload) + ", then a local " + requireNonNull(ownRead).read();
       case CRASH -> "crash(" + servers.getFirst() + ", " + time + ")";
       case POWER_CUT -> "powerCut(" + servers.getFirst() + ", " + time + ")";
       case PARTITION -> "partition(" + servers + ", " + time + ")";
