@@ -199,6 +199,9 @@ task('A retry shows its warning before it is confirmed', async page => {
   await page.goto(double.url + '#/run/order-41');
   await page.getByRole('group', { name: 'Actions' }).getByRole('button').first().click();
   await page.getByRole('dialog').getByRole('alert').getByText(keyWarning).waitFor();
+  const sent = page.waitForRequest(request => route.test(request.url()) && !request.url().includes('dryRun=true'));
+  await page.getByRole('dialog').getByRole('button', { name: 'Retry the step' }).click();
+  assert.match((await sent).postData()!, /"confirm":true/);
   await page.unroute(route);
 });
 
@@ -583,7 +586,9 @@ task(
       const start = page.getByRole('button', { name: /^Start the runs/ });
       assert.ok(await start.isDisabled());
       await page.getByLabel('even if they have run before').check();
+      const sent = page.waitForRequest(request => /\/backfill/.test(request.url()) && !request.url().includes('dryRun=true'));
       await start.click();
+      assert.match((await sent).postData()!, /"confirm":true/);
       await sees(page, 'A run was started; 1 run waits');
     }),
   '#/schedule/nightly-report',
