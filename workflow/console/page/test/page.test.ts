@@ -192,6 +192,22 @@ task('A failed run offers to retry its step first', async page => {
   await page.unroute(route);
 });
 
+task('A retry with an expired key is sent again only after a confirmation', async page => {
+  const route = /runs\/order-41\/retry-step/;
+  await page.route(route, request =>
+    request.request().url().includes('dryRun=true') || request.request().postDataJSON().confirm === true
+      ? request.fulfill({ json: { done: true, command: 'raftoral workflow retry-step order-41' } })
+      : request.fulfill({ status: 400, json: { code: 'BAD_REQUEST', detail: 'step charge may take effect twice; use --confirm' } }),
+  );
+  await page.goto(double.url + '#/run/order-41');
+  await page.getByRole('group', { name: 'Actions' }).getByRole('button').first().click();
+  await page.getByRole('button', { name: 'Retry the step' }).click();
+  await page.getByLabel('I have checked with the service').check();
+  await page.getByRole('button', { name: 'Retry the step' }).click();
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  await page.unroute(route);
+});
+
 task('A retry shows its warning before it is confirmed', async page => {
   const route = /runs\/order-41\/retry-step/;
   const keyWarning = 'retry conflicts with <b>orders</b>';

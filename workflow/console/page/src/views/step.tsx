@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { send } from '../api/client';
+import { problemOf, send } from '../api/client';
 import type { Doing, Done, Run, RunDetail } from '../api/types';
 import { useExpectedRun } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
@@ -35,6 +35,9 @@ export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' 
   const steps = retry ? stepsIn(run, ['retry']) : waitingSteps(run);
   const [step, setStep] = useState(steps[0] ?? '');
   const [keyWarning, setKeyWarning] = useState('');
+  /** Only the retry itself shows that a key has expired. */
+  const [needsConfirmation, setNeedsConfirmation] = useState(false);
+  const [confirmed, setConfirmed] = useState(false);
   const meant = useExpectedRun();
   const held = usePauses().types.some(one => one.type === run.type && !one.resuming);
   return (
@@ -45,12 +48,15 @@ export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' 
         </>
       }
       confirm={retry ? 'Retry the step' : 'Fail the step'}
-      danger={!retry || keyWarning !== ''}
-      form={step}
+      danger={!retry || keyWarning !== '' || confirmed}
+      form={step + (confirmed ? ' confirmed' : '')}
       send={({ dryRun, key }: Try) =>
-        send('POST', ['runs', run.workflow, how], JSON.stringify({ step, confirm: keyWarning === '' ? undefined : true }), {
+        send<Done>('POST', ['runs', run.workflow, how], JSON.stringify({ step, confirm: keyWarning !== '' || confirmed ? true : undefined }), {
           query: { dryRun, run: meant(run) },
           key,
+        }).catch((thrown: unknown) => {
+          setNeedsConfirmation(needed => needed || problemOf(thrown).message.includes('--confirm'));
+          throw thrown;
         })
       }
       onPlan={planned => setKeyWarning(planned.keyWarning ?? '')}
@@ -69,6 +75,12 @@ export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' 
       <p>{retry ? RETRY_EXPLAINED : FAIL_EXPLAINED}</p>
       {run.endedAt !== null && <p class="muted">This creates a new run with the same ID. Earlier steps are not executed again.</p>}
       <StepField steps={steps} step={step} onChange={setStep} />
+      {needsConfirmation && (
+        <label class="check">
+          <input type="checkbox" checked={confirmed} onChange={event => setConfirmed(event.currentTarget.checked)} /> I have checked with the
+          service, and the step has not taken effect
+        </label>
+      )}
     </ActionDialog>
   );
 }

@@ -16,6 +16,10 @@ public interface RunOperator {
    * ends the step's backoff, or its {@linkplain Effect#thenWait wait for an operator}. A run that
    * the step has ended is restarted just before it.
    *
+   * <p>A retry that may take effect twice needs a {@linkplain #retryStep(String, String, String, boolean) confirmation}: a request of the
+   * step has had no answer for a day, so its service may have forgotten the key, or the step is
+   * at-most-once and in doubt.
+   *
    * <p>For a finished run, the call is refused in the following cases, because reusing the key
    * would be unsafe. Check the history and restart the run instead.
    *
@@ -53,8 +57,8 @@ public interface RunOperator {
   /**
    * Like {@link #retryStep(String, String, String)}.
    *
-   * @param confirmed whether to retry the child of a batch that has returned. Its step takes effect
-   *     twice if the batch, or its caller, repeats the failed items
+   * @param confirmed whether to retry although the step may take effect twice. For the child of a
+   *     batch that has returned, it does if the batch, or its caller, repeats the failed items
    */
   void retryStep(String id, String step, String requestId, boolean confirmed);
 

@@ -221,6 +221,7 @@ class SagaStepTest {
   @ParameterizedTest
   @CsvSource({
     "attempts, true", "attempts, false",
+    "gateway timeout, true", "gateway timeout, false",
     "total timeout, true", "total timeout, false",
     "at most once, true", "at most once, false",
     "refusal without a key, true", "refusal without a key, false"
@@ -234,6 +235,17 @@ class SagaStepTest {
               Effect<String> limited =
                   switch (limit) {
                     case "attempts" -> charge.withRetry(RetryPolicy.NONE);
+                    case "gateway timeout" ->
+                        context
+                            .<String>sideEffect(
+                                "charge",
+                                String.class,
+                                _ -> {
+                                  service.ledger.add("charge");
+                                  throw new IllegalStateException("504");
+                                })
+                            .withTimeout(KeyedService.TIMEOUT)
+                            .withRetry(RetryPolicy.NONE);
                     case "total timeout" -> charge.withTotalTimeout(ofSeconds(5));
                     case "at most once" -> charge.withDelivery(Delivery.AT_MOST_ONCE);
                     default -> withoutKey(context);
@@ -363,6 +375,47 @@ class SagaStepTest {
             _ -> {});
 
     assertThat(end).isEqualTo(clean(COMPLETED, "charge", "undo charge"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTimerComesTooLateForASagaWhoseLastStepCannotBeUndone(boolean branchContinues) {
+    End end =
+        run(
+            (context, _) -> {
+              Callable<String> order =
+                  () ->
+                      context.saga(saga ->
+                              undoable(context, saga, "charge")
+                                  + saga.step(() -> call(context, "ship")))
+                          + (branchContinues ? call(context, "mail") : "");
+              return context.race(List.of(order, () -> sleep(context, 1_500)));
+            },
+            _ -> {});
+
+    assertThat(end.ledger()).containsExactly("charge", "ship");
+    assertThat(end.warnings().isEmpty()).isEqualTo(!branchContinues);
+  }
+
+  @Test
+  void aSiblingsSuccessDoesNotHandleTheFailureOfAStep() {
+    service.inject("charge", LOST_REPLY);
+    End end =
+        run(
+            (context, _) -> {
+              Callable<String> charge =
+                  () -> {
+                    try {
+                      return service.step(context, "charge").withRetry(RetryPolicy.NONE).call();
+                    } finally {
+                      context.shielded(() -> sleep(context, 5_000));
+                    }
+                  };
+              return context.all(List.of(charge, () -> sleep(context, 2_000) + call(context, "mail"))).getFirst();
+            },
+            _ -> {});
+
+    assertThat(end.warnings()).singleElement().asString().startsWith("step charge");
   }
 
   @ParameterizedTest

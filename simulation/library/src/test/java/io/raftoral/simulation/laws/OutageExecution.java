@@ -33,10 +33,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** One execution of a payment program on a fresh cluster, with the operator who attends to it. */
 final class OutageExecution {
   private static final int MAX_RECOVERIES = 2;
+  private static final Pattern EXPIRED_KEY = Pattern.compile("step (\\w+) .*forgotten the key");
 
   /** Hourly visits outlast every incident. */
   private static final int MAX_VISITS = 16;
@@ -175,7 +178,11 @@ final class OutageExecution {
 
   private void decide(RunSummary run, RunActivity wait) {
     String id = run.workflowId();
-    boolean givesUp = scenario.operator() == Operator.GIVES_UP_ONCE && decidedWaits.isEmpty();
+    boolean isUnknownOutcome =
+        wait.name().equals("chargeOnce") && !wait.error().contains(Bank.Down.class.getName());
+    boolean givesUp =
+        isUnknownOutcome
+            || (scenario.operator() == Operator.GIVES_UP_ONCE && decidedWaits.isEmpty());
     List<Bank.Call> calls =
         bank.calls.stream()
             .filter(call ->
@@ -188,7 +195,7 @@ final class OutageExecution {
         client.failStep(id, wait.name(), requestId());
         givenUp.addAll(calls);
       } else {
-        client.retryStep(id, wait.name(), requestId());
+        retry(id, wait.name());
         (wasRestartedAfterTimeout(run) ? recoveriesMs : retriesMs).add(decidedMs);
       }
     } catch (RefusedException refused) {
@@ -196,10 +203,29 @@ final class OutageExecution {
       log(refused);
       return;
     }
-    if (!decidedWaits.add(id + " " + wait.name() + " " + calls.size())) {
+    if (!decidedWaits.add(id + " " + wait.name() + " " + calls.size() + " " + isKeyExpired(wait))) {
       violations.put(OutageRule.DECISION_ENDS_THE_WAIT, wait.text());
     }
     afterDecision();
+  }
+
+  private static boolean isKeyExpired(RunActivity wait) {
+    return wait.error().contains("KeyExpired");
+  }
+
+  /** Confirms the retry if the step's key may have expired. */
+  private void retry(String id, String step) {
+    try {
+      client.retryStep(id, step, requestId());
+    } catch (RefusedException refused) {
+      Matcher unsafe = EXPIRED_KEY.matcher(String.valueOf(refused.getMessage()));
+      if (!unsafe.find()) {
+        throw refused;
+      }
+      log("confirm");
+      confirmedSteps.add(unsafe.group(1));
+      client.retryStep(id, step, requestId(), true);
+    }
   }
 
   /** A retry restarts a run that has timed out since the operator looked at it. */
@@ -272,7 +298,7 @@ final class OutageExecution {
   private boolean retryFailedRun() {
     try {
       log("retry the failed run");
-      client.retryStep(MAIN, "", requestId());
+      retry(MAIN, "");
       return true;
     } catch (RefusedException refused) {
       log(refused);

@@ -126,12 +126,7 @@ final class OutageLaws {
   }
 
   private void checkUnknownOutcome(Call charge) {
-    // A task, or a child on another owner, survives the crash.
-    boolean lostItsNode =
-        charge.callerDied
-            && !charge.item.endsWith("worker")
-            && execution.scenario.topology() != Program.Topology.THREE_OWNERS;
-    if (lostItsNode || charge.fault == Bank.Fault.LATE) {
+    if (hasLostItsNode(charge) || charge.fault == Bank.Fault.LATE) {
       require(
           isReported(RunWarning.OUTCOME_UNKNOWN, ""),
           OutageRule.UNKNOWN_OUTCOME_IS_REPORTED,
@@ -139,11 +134,19 @@ final class OutageLaws {
     }
   }
 
+  /** A task, or a child on another owner, survives the crash. */
+  private boolean hasLostItsNode(Call charge) {
+    return charge.callerDied
+        && !charge.item.endsWith("worker")
+        && execution.scenario.topology() != Program.Topology.THREE_OWNERS;
+  }
+
   private void checkNotAbandoned(Call last) {
+    // The at-most-once step lists a refusal in notExecutedOn.
     boolean hasAnswer =
-        last.result == Bank.Result.DECLINED && last.fault != Bank.Fault.LOST_REPLY
-            || Set.of(Bank.Fault.NONE, Bank.Fault.SLOW).contains(last.fault);
-    require(hasAnswer || mayEndInDoubt(last), OutageRule.SAGA_DOES_NOT_ABANDON_A_STEP, last);
+        Set.of(Bank.Fault.NONE, Bank.Fault.SLOW, Bank.Fault.DECLINE).contains(last.fault)
+            || last.fault == Bank.Fault.DOWN && last.item.endsWith("at_most_once");
+    require(hasAnswer && !hasLostItsNode(last) || mayEndInDoubt(last), OutageRule.SAGA_DOES_NOT_ABANDON_A_STEP, last);
   }
 
   /** Whether a saga may go on without an answer to this last request of a step. */

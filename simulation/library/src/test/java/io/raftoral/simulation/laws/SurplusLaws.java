@@ -183,7 +183,7 @@ final class SurplusLaws {
       if (outer.kind() == Kind.SAGA) {
         return false;
       }
-      if (outer.kind() == Kind.CATCH || outer.kind().forks()) {
+      if (outer.kind() == Kind.CATCH || has("returned", outer) || has("cancelled", outer)) {
         return ancestors(outer).noneMatch(each -> each.kind() == Kind.SAGA);
       }
     }
@@ -328,7 +328,8 @@ final class SurplusLaws {
     // Its parent cannot know what a child does, so any child may be a payment.
     Statement named = statement(child.group(1));
     boolean hasFailedAfterWork =
-        named.cover() == Cover.PAIRED
+        sagaOf(named).kind() == Kind.SAGA
+            && !isCompensated(named)
             && !has("returned", named)
             && named.tree().anyMatch(each -> ACTIONS.contains(each.kind()) && has("returned", each) && each.kind() != Kind.READ);
     return hasFailedAfterWork

@@ -143,6 +143,7 @@ public final class ClientCodec {
                 .setRequestId(step.requestId())
                 .setStep(step.step())
                 .setFail(step.fail())
+                .setConfirmed(step.confirmed())
                 .setRun(step.run())
                 .setBy(step.by());
         out.setDecideStep(
@@ -365,7 +366,7 @@ public final class ClientCodec {
         in.getFail(),
         in.getRun(),
         in.getBy(),
-        in.hasPosition() ? in.getPosition() : Request.DecideStep.OPEN_RUN);
+        in.hasPosition() ? in.getPosition() : Request.DecideStep.OPEN_RUN, in.getConfirmed());
   }
 
   private static Request.Cancel cancel(ClientProto.Cancel in) {

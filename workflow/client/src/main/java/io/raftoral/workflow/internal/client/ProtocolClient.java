@@ -587,7 +587,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   void retryStep(
       String id, String step, String requestId, boolean confirmed, Consumer<String> onWarning) {
     try {
-      endBackoff(id, step, false, requestId);
+      endBackoff(id, step, false, requestId, confirmed);
     } catch (RefusedException refused) {
       if (refused.code() != RefusedException.Code.RUN_ENDED) {
         throw refused;
@@ -605,13 +605,13 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
               false,
               number,
               callerIdentity,
-              RestartPoint.forRetry(this, latest, step, confirmed ? onWarning : RunTargets::refuseUnconfirmed)));
+              RestartPoint.forRetry(this, latest, step, confirmed ? onWarning : RunTargets::refuseUnconfirmed), confirmed));
     }
   }
 
   @Override
   public void failStep(String id, String step, String requestId) {
-    endBackoff(id, step, true, requestId);
+    endBackoff(id, step, true, requestId, false);
   }
 
   @Override
@@ -649,10 +649,10 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
                 expected(Answer.Answered.class, answer).json()));
   }
 
-  void endBackoff(String id, String step, boolean fail, String requestId) {
+  void endBackoff(String id, String step, boolean fail, String requestId, boolean confirmed) {
     sendCommand(
         new Request.DecideStep(
-            id, requestId, step, fail, run, callerIdentity, Request.DecideStep.OPEN_RUN));
+            id, requestId, step, fail, run, callerIdentity, Request.DecideStep.OPEN_RUN, confirmed));
   }
 
   @Override

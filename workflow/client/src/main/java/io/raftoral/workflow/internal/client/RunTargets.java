@@ -69,7 +69,7 @@ public final class RunTargets {
       RaftoralClient client, String id, String step, String requestId) {
     try {
       if (client instanceof ProtocolClient protocol) {
-        protocol.endBackoff(id, step, false, requestId);
+        protocol.endBackoff(id, step, false, requestId, false);
       } else if (client.describe(id).summary().status().ended()) {
         throw new RefusedException(RefusedException.Code.RUN_ENDED, id);
       } else {

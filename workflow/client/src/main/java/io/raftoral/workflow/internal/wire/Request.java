@@ -501,6 +501,7 @@ public sealed interface Request {
    * @param step the name of the side effect; empty for all
    * @param run the target run, as in {@link Signal}
    * @param position the restart position in a failed run, or {@link #OPEN_RUN}
+   * @param confirmed whether the operator accepts that the step may take effect twice
    */
   record DecideStep(
       String workflowId,
@@ -509,7 +510,8 @@ public sealed interface Request {
       boolean fail,
       long run,
       String by,
-      long position)
+      long position,
+      boolean confirmed)
       implements Command {
     /** The position of a request that ends backoffs. */
     public static final long OPEN_RUN = -1;

@@ -67,7 +67,7 @@ class PlannedRestartTest {
     int calls = cluster.calls.size();
     cluster.down.clear();
     cluster.racing.propose(
-        new Request.DecideStep("w", "retry", "", false, 0, "", Request.DecideStep.OPEN_RUN));
+        new Request.DecideStep("w", "retry", "", false, 0, "", Request.DecideStep.OPEN_RUN, false));
     for (int i = 0; i < 20 && cluster.calls.size() == calls; i++) {
       cluster.racing.commitOnce();
       cluster.racing.runAhead(1);

@@ -77,7 +77,7 @@ class WaitingStepTest {
     cluster.run(type);
     cluster.down.clear();
     cluster.racing.propose(
-        new Request.DecideStep("w", "r", "charge", false, 0, "", Request.DecideStep.OPEN_RUN));
+        new Request.DecideStep("w", "r", "charge", false, 0, "", Request.DecideStep.OPEN_RUN, false));
     cluster.racing.commitOnce();
     cluster.racing.nodes.crash(1);
     cluster.racing.nodes.crash(2);

@@ -72,7 +72,8 @@ final class RetryMoves {
     for (int i = 0; i < advanced.entries().size(); i++) {
       Outcome.JournalEntry entry = advanced.entries().get(i);
       if (entry.outcome() instanceof Outcome.TimerFired fired
-          && fired.action() == StepAction.STEP_ACTION_RETRY) {
+          && (fired.action() == StepAction.STEP_ACTION_RETRY
+              || fired.action() == StepAction.STEP_ACTION_REPEAT)) {
         requested |= onOperatorRetry(advanced.info().ownerSlot());
       } else if (entry.outcome() instanceof Outcome.EffectDone done
           && done.handling() != null

@@ -66,4 +66,10 @@ public final class TypePauses {
     Applied.TypePaused pause = latest.get(type);
     return pause != null && pause.untilMs() == RunHead.NEVER && pause.sinceMs() < dueMs;
   }
+
+  /** The earliest time at which an attempt that was due at {@code dueMs} can have started. */
+  public long startMs(String type, long dueMs) {
+    Applied.TypePaused pause = latest.get(type);
+    return pause != null && pause.sinceMs() < dueMs ? Math.max(dueMs, pause.untilMs()) : dueMs;
+  }
 }

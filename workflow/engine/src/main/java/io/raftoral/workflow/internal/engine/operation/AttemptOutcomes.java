@@ -382,10 +382,10 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     if (!facts.isInDoubt()) {
       return null;
     }
-    long sinceMs =
-        Math.min(attempt.unansweredSinceMs(), facts.isUnanswered() ? sentMs : RunHead.NEVER);
     // A step that polls may ask for retries for days.
-    boolean mayExpire = sinceMs != RunHead.NEVER && (failure == null || !failure.isPoll());
+    boolean isUnanswered = facts.isUnanswered() && (failure == null || !failure.isPoll());
+    long sinceMs = Math.min(attempt.unansweredSinceMs(), isUnanswered ? sentMs : RunHead.NEVER);
+    boolean mayExpire = sinceMs != RunHead.NEVER;
     Doubt.Builder doubt =
         Doubt.newBuilder().setSinceMs(mayExpire ? sinceMs : 0).setPursuit(attempt.pursuit());
     if (options.delivery() == Delivery.AT_MOST_ONCE) {

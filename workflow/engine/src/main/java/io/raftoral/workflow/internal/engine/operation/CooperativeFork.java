@@ -296,7 +296,8 @@ final class CooperativeFork<T extends @Nullable Object> {
       decidedBy = index;
       decidedBeforeParentCancel = !parent.cancellation().isOwnCancelPending();
       if (join != Outcome.Join.ALL && !branch.cancellation().hasObservedCancel()) {
-        open.values().forEach(loser -> loser.cancellation().markLostRace());
+        boolean isTimer = branch.scope().standing().isTimer();
+        open.values().forEach(loser -> loser.cancellation().markLostRace(isTimer));
       }
       cancelOpenBranches(ForkJoin.LOST_RACE_REASON);
     }

@@ -41,11 +41,15 @@ record DoubtFacts(
         || isUnverified(options, failure)
         // Some clients repeat a request, and report only the last error.
         || isInSaga && failure.isOnlyRefused()
-        || options.needsAnswer() && options.task() == null && hasLostResult(failure);
+        || options.needsAnswer() && provesNothing(failure);
   }
 
-  private static boolean hasLostResult(FailureFacts failure) {
-    return failure.failure().isA(RetryRules.RETURNED) && !failure.hadNoEffect();
+  /** A worker marks its refusals as final, and the engine a result that it cannot record. */
+  private boolean provesNothing(FailureFacts failure) {
+    return !failure.hadNoEffect()
+        && (failure.failure().isA(RetryRules.RETURNED)
+            ? options.task() == null
+            : !failure.isRejection());
   }
 
   /** Whether an at-most-once attempt has thrown an exception that proves nothing. */
@@ -62,13 +66,12 @@ record DoubtFacts(
       return options.totalTimeoutMs() > KEY_LIFETIME_MS;
     }
     RetryPolicy policy = options.retry();
-    long attemptMs = Math.min(options.timeoutMs(), KEY_LIFETIME_MS);
-    long sumMs = attemptMs;
+    long sumMs = Math.min(options.timeoutMs(), KEY_LIFETIME_MS);
     for (int failed = 1; failed < policy.maxAttempts() && sumMs < KEY_LIFETIME_MS; failed++) {
       if (failed == MAX_SUMMED_ATTEMPTS) {
         return true;
       }
-      sumMs += attemptMs + Math.min(policy.backoffAfter(failed).toMillis(), KEY_LIFETIME_MS);
+      sumMs += Math.min(policy.backoffAfter(failed).toMillis(), KEY_LIFETIME_MS);
     }
     return sumMs >= KEY_LIFETIME_MS;
   }

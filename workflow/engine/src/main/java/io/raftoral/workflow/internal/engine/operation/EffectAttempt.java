@@ -99,6 +99,10 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   private byte @Nullable [] supplied;
 
   private boolean ranHere;
+
+  /** Whether this owner has found the attempt still waiting in its queue. */
+  private volatile boolean wasParked;
+
   private boolean mayHaveRunEarlier;
 
   /** Since when a request with the operation key may have taken effect. */
@@ -293,10 +297,12 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** Whether the step's queue shows that a lost owner was still waiting, or would be. */
   private boolean isWaitingForPermit() {
     QueueEntry entry = options.queueEntry();
+    if (entry == null) {
+      return false;
+    }
     StateReader reader = context.services().reader();
-    return entry != null
-        && (reader.hasParkedWaiter(context.info(), entry.queue(), options.name())
-            || reader.isQueuePaused(entry.queue()));
+    wasParked = reader.hasParkedWaiter(context.info(), entry.queue(), options.name());
+    return wasParked || reader.isQueuePaused(entry.queue());
   }
 
   /** When an unanswered request was first sent before this execution. Only the owner knows. */
@@ -305,14 +311,11 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
         earlierDoubt == null || earlierDoubt.getSinceMs() == 0 || isConfirmed
             ? RunHead.NEVER
             : earlierDoubt.getSinceMs();
-    // Under a lost owner, an attempt that needs a permit or a worker may have waited for days.
-    boolean mayBeSent =
-        branch.effects().mayRepeatAttempt()
-            && options.queueEntry() == null
-            && options.task() == null
-            && (previousFailure == null
-                || !new FailureFacts(previousFailure, options.retry()).isPoll());
-    return mayBeSent ? Math.min(earlierMs, sinceMs) : earlierMs;
+    if (!branch.effects().mayRepeatAttempt() || wasParked) {
+      return earlierMs;
+    }
+    long startMs = context.services().permits().pauses().startMs(context.workflowType(), sinceMs);
+    return Math.min(earlierMs, startMs);
   }
 
   /** Whether the called service may have forgotten a request that it has carried out. */
@@ -321,6 +324,7 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
         && options.delivery() == Delivery.AT_LEAST_ONCE
         && !options.leavesNothing()
         && context.services().clock().nowMs() - DoubtFacts.KEY_LIFETIME_MS >= unansweredSinceMs()
+        && (previousFailure == null || !new FailureFacts(previousFailure, options.retry()).isPoll())
         && !DoubtFacts.outlastsKeys(options);
   }
 

@@ -55,6 +55,8 @@ public final class BranchCancellation {
   /** Whether another branch has won this branch's race. Written by the holder of the turn. */
   private volatile boolean hasLostRace;
 
+  private volatile boolean mayBeatTimer;
+
   /** Which cancellations wait for the answer to the current step. */
   private volatile Pursuit pursuit = Pursuit.PURSUIT_NONE;
 
@@ -134,8 +136,9 @@ public final class BranchCancellation {
   }
 
   /** Called before a branch is cancelled because another one has won its race. */
-  public void markLostRace() {
+  public void markLostRace(boolean toTimer) {
     hasLostRace = true;
+    mayBeatTimer = toTimer;
   }
 
   /** Whether this code has lost a race inside its innermost saga, or any race if it has none. */
@@ -143,7 +146,12 @@ public final class BranchCancellation {
     return hasLostRaceBelow(branch.sagas().sagaBranch());
   }
 
-  boolean hasLostRaceBelow(@Nullable Branch ancestor) {
+  /** Whether this code has lost a race that it cannot win by returning. */
+  boolean hasLostForGood() {
+    return hasLostRace && !mayBeatTimer || parent != null && parent.hasLostForGood();
+  }
+
+  private boolean hasLostRaceBelow(@Nullable Branch ancestor) {
     return !branch.equals(ancestor)
         && (hasLostRace || parent != null && parent.hasLostRaceBelow(ancestor));
   }

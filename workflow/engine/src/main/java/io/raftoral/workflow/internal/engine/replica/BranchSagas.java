@@ -281,7 +281,7 @@ public final class BranchSagas {
 
   /**
    * Fails a saga whose body has swallowed a cancellation, or whose result a join would discard. A
-   * branch of an {@code all} keeps a saga whose last step cannot be undone.
+   * saga whose last step cannot be undone is kept in an {@code all}, and in a race against a timer.
    */
   private void checkNotCancelled(SagaState own, boolean startedCancelled) {
     BranchCancellation cancellation = branch.cancellation();
@@ -292,7 +292,7 @@ public final class BranchSagas {
         resolvesDoubt()
             && !own.isLastStepCovered
             && cancellation.isCancelledByJoin()
-            && !cancellation.hasLostRaceBelow(null);
+            && !cancellation.hasLostForGood();
     if (branch.turn() != null && host.info().has(RecordedRule.LOSERS_STOP) && !isTooLate) {
       cancellation.throwIfOwnCancelPending();
     }
@@ -305,8 +305,8 @@ public final class BranchSagas {
   private void commit(SagaState own, WorkScope scope, boolean dropsCompensations) {
     BranchCancellation cancellation = branch.cancellation();
     Cause kept =
-        branch.turn() != null && cancellation.isOwnCancelPending() && !resolvesDoubt()
-            ? Cause.KEPT_BY_SHIELD
+        branch.turn() != null && cancellation.isOwnCancelPending()
+            ? resolvesDoubt() ? Cause.KEPT_LATE : Cause.KEPT_BY_SHIELD
             : Cause.KEPT;
     ledger()
         .onCommitted(

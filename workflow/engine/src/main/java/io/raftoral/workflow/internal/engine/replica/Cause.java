@@ -82,14 +82,17 @@ public enum Cause {
   /** Its saga has succeeded in a branch, whose result may yet be discarded. */
   KEPT(""),
 
+  /** The same, although a join had already cancelled that branch. */
+  KEPT_LATE(""),
+
   KEPT_BY_LOSER(
       Text.stranded(
-          "was kept by a saga that ended before its branch lost a race",
+          "was kept by a saga that succeeded although its branch lost a race",
           "Move the code that follows the saga into it")),
 
   KEPT_BY_SIBLING(
       Text.stranded(
-          "was kept by a saga that ended before its all failed or was cancelled",
+          "was kept by a saga that succeeded although its all failed or was cancelled",
           "Put one saga around the all instead")),
 
   KEPT_BY_SHIELD(

@@ -3,6 +3,7 @@ package io.raftoral.workflow.internal.engine.replica;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.RunRef;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.internal.engine.state.model.Lineage;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
@@ -141,7 +142,8 @@ public final class ChildWork {
     RunHead head = child == null ? null : reader.headOrNull(child.slot(), child.run());
     return child != null
         && head != null
-        && (head.status() == RunStatus.TERMINATED || lastNotes(child, head).getKeptSteps());
+        && (head.status() == RunStatus.TERMINATED && info.has(RecordedRule.SAGAS_RESOLVE_DOUBT)
+            || lastNotes(child, head).getKeptSteps());
   }
 
   public ChildEnd endOf(String id) {

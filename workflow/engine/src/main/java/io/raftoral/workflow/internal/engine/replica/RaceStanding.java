@@ -44,6 +44,10 @@ public final class RaceStanding {
 
   /** Whether this branch's last step has succeeded, and the other has only waited for a timer. */
   public boolean beats(RaceStanding other) {
-    return hasSucceeded && other.hasTimedOut && !other.hasActed;
+    return hasSucceeded && other.isTimer();
+  }
+
+  public boolean isTimer() {
+    return hasTimedOut && !hasActed;
   }
 }

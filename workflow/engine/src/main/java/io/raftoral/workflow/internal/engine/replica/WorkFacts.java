@@ -100,7 +100,7 @@ record WorkFacts(
       case UNRECEIVED -> sagaFails || !isExempt && !hasCleanup;
       case LOST_RACE -> !isExempt || sagaEnds;
       case SIBLING -> moment == Moment.COMMITTED;
-      case KEPT -> false;
+      case KEPT, KEPT_LATE -> false;
       case KEPT_BY_SIBLING -> !isExempt;
       case UNVERIFIED, OPEN_CHILD, CHILD_IN_DOUBT -> true;
       case UNPAIRED, FAILED_CHILD, OVERTAKEN, KEPT_BY_LOSER, KEPT_BY_SHIELD, PASSED -> true;

@@ -152,17 +152,17 @@ public final class WorkLedger {
   /** Records a step outside sagas that has reached its limit in doubt. The code may handle that. */
   public void onStepGaveUp(WorkScope scope, Subject step) {
     hasChangedAnything = true;
-    scope.root.givenUp.add(new Work(step, Cause.FAILED, null));
+    scope.root.givenUp.add(new WorkScope.GivenUp(scope, new Work(step, Cause.FAILED, null)));
   }
 
-  /** Records that the code has continued after the steps that gave up. */
+  /** Records that the code has continued after the steps that gave up in it. */
   public void onFailuresHandled(WorkScope scope) {
-    scope.root.givenUp.clear();
+    scope.root.givenUp.removeIf(each -> each.scope().isWithinBranchOf(scope));
   }
 
   /** Reports the steps that gave up, because the code of their run or handler has failed. */
   public void onFailuresUnhandled(WorkScope scope) {
-    scope.root.givenUp.forEach(this::report);
+    scope.root.givenUp.forEach(each -> report(each.work()));
   }
 
   /** Records that a handler has continued as new before the code could use that step's result. */
@@ -229,7 +229,7 @@ public final class WorkLedger {
     } else if (scope.coverage != null && unit != null) {
       scope.coverage.withdraw(unit);
     }
-    if (!succeeded && scope.inAction != null && children.hasKeptSteps(id)) {
+    if (!succeeded && scope.coverage != null && children.hasKeptSteps(id)) {
       onChildLeft(scope, id, Cause.FAILED_CHILD);
     }
     if (scope.coverage == null && unit != null) {
@@ -364,6 +364,7 @@ public final class WorkLedger {
       // There is no result to discard, so its earlier sagas stand, like those of the main code.
       branch.drop(Cause.KEPT);
     }
+    branch.relabel(Cause.KEPT_LATE, returned || lostRace ? Cause.KEPT : Cause.KEPT_BY_SIBLING);
     if (lostRace) {
       branch.relabel(Cause.LATE, Cause.LOST_RACE);
       branch.relabel(Cause.KEPT, Cause.KEPT_BY_LOSER);
@@ -464,7 +465,7 @@ public final class WorkLedger {
     return notes
         .setHasUnsettledSteps(followsParent && (hasDoubts || children.mayTakeEffect()))
         .setKeptSteps(
-            run.hasKeptSteps
+            (run.hasKeptSteps || !children.isFirstRunOfChild())
                 && !run.hasCleanup
                 && info.origin().parent() != RunInfo.Origin.NO_RUN
                 && info.has(RecordedRule.SAGAS_RESOLVE_DOUBT))

@@ -3,6 +3,7 @@ package io.raftoral.workflow.internal.engine.replica;
 import io.raftoral.workflow.internal.engine.replica.Work.Subject;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -22,6 +23,8 @@ public final class WorkScope {
     /** A fork, or one of its branches. */
     FORK
   }
+
+  record GivenUp(WorkScope scope, Work work) {}
 
   final Kind kind;
 
@@ -55,7 +58,7 @@ public final class WorkScope {
   @Nullable List<Work> inAction;
 
   /** For a root: the steps outside sagas that have given up in doubt since the last progress. */
-  final Queue<Work> givenUp = new ConcurrentLinkedQueue<>();
+  final Queue<GivenUp> givenUp = new ConcurrentLinkedQueue<>();
 
   /** The last step that has succeeded, or null. */
   @Nullable Work lastStep;
@@ -100,6 +103,13 @@ public final class WorkScope {
     if (coverage != null && done != null) {
       coverage.offer(done);
     }
+  }
+
+  /** Whether this scope belongs to the branch of another one, or to a branch that it has forked. */
+  boolean isWithinBranchOf(WorkScope other) {
+    return other.kind == Kind.SAGA
+        ? isWithinBranchOf(Objects.requireNonNull(other.parent))
+        : equals(other) || parent != null && parent.isWithinBranchOf(other);
   }
 
   void addSucceeded(Subject subject) {

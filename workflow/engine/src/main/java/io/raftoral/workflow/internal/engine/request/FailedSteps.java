@@ -1,11 +1,14 @@
 package io.raftoral.workflow.internal.engine.request;
 
 import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.proto.v1.WorkflowProto.Doubt;
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.SuppliedResult;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import io.raftoral.workflow.internal.engine.state.model.BranchPath;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.state.model.Outcome.JournalEntry;
@@ -96,6 +99,11 @@ final class FailedSteps {
         return recorded.getFirstPosition();
       }
       return first.tag().keyPosition() == 0 ? first.position() : first.tag().keyPosition();
+    }
+
+    /** What the latest attempt has recorded about requests without an answer. */
+    Doubt doubt() {
+      return last.tag().notes().getDoubt();
     }
 
     /** Null before format 7. */
@@ -270,8 +278,39 @@ final class FailedSteps {
         .findFirst();
   }
 
-  /** When a call's operation key was first used. */
-  long firstUsedMs(Call call) {
+  /**
+   * Returns whether a retry of the call may take effect twice.
+   *
+   * @throws RefusedException if so, unless the operator has confirmed the retry
+   */
+  boolean checkRetry(Call call, boolean isConfirmed, long nowMs) {
+    boolean isUnsafe = isUnsafe(call, nowMs);
+    if (isUnsafe && !isConfirmed) {
+      throw RequestErrors.badRequest(
+          "step "
+              + call.name()
+              + " of workflow \""
+              + run.workflowId()
+              + "\" may take effect twice, because "
+              + (call.lastAttempt().failureKind() == FailedCall.Kind.KIND_UNCERTAIN
+                  ? "it is at-most-once, and may have succeeded"
+                  : "its unanswered request is over 24 hours old, and its service may have forgotten the key")
+              + ". Check with the service. Then complete or fail the step, or confirm the retry:"
+              + " --confirm, \"confirm\": true or the argument confirmed");
+    }
+    return isUnsafe;
+  }
+
+  private static boolean isUnsafe(Call call, long nowMs) {
+    return call.doubt().getUnsafeFromMs() != 0 && nowMs >= call.doubt().getUnsafeFromMs();
+  }
+
+  /** From when the age of a call's operation key counts, if it is retried now. */
+  long firstUsedMs(Call call, long nowMs) {
+    if (run.has(RecordedRule.SAGAS_RESOLVE_DOUBT)) {
+      long sinceMs = call.doubt().getSinceMs();
+      return sinceMs == 0 || isUnsafe(call, nowMs) ? nowMs : sinceMs;
+    }
     return inheritedKey(call).map(InheritedKey::getFirstUsedMs).orElse(call.first.timeMs());
   }
 
@@ -305,9 +344,10 @@ final class FailedSteps {
         });
   }
 
-  /** Returns the warning about retrying a call whose key the called service may have forgotten. */
+  /** Returns the warning about retrying a stored run's call whose key may have expired. */
   Optional<WorkflowProto.RunWarning> expiryWarning(Call call, long nowMs) {
-    return nowMs - firstUsedMs(call) < KEY_LIFETIME_MS
+    return nowMs - firstUsedMs(call, nowMs) < KEY_LIFETIME_MS
+            || run.has(RecordedRule.SAGAS_RESOLVE_DOUBT)
         ? Optional.empty()
         : Optional.of(
             warning(

@@ -72,7 +72,7 @@ final class KeyInheritance {
    *
    * @throws RefusedException if a key cannot be kept
    */
-  RestartKeys sameKeys(String step, RunHead head, Runs runs, long nowMs) {
+  RestartKeys sameKeys(String step, boolean isConfirmed, RunHead head, Runs runs, long nowMs) {
     if (!List.of(RunStatus.FAILED, RunStatus.TIMED_OUT, RunStatus.CANCELLED)
         .contains(head.status())) {
       throw refusal("its status is " + head.status());
@@ -89,7 +89,8 @@ final class KeyInheritance {
       if (cancelled && !call.first.tag().notes().hasCompensation()) {
         throw refusal("it was cancelled");
       }
-      add(keys, keyOf(call, runs));
+      add(keys, keyOf(call, runs, nowMs));
+      var _ = failed.checkRetry(call, isConfirmed, nowMs);
     }
     for (InheritedKey key : source.origin().inheritedKeys()) {
       if (failed.isUnused(key)) {
@@ -119,7 +120,7 @@ final class KeyInheritance {
     }
   }
 
-  private InheritedKey keyOf(FailedSteps.Call call, Runs runs) {
+  private InheritedKey keyOf(FailedSteps.Call call, Runs runs, long nowMs) {
     String step = "step " + call.name();
     byte[] arguments = ((Outcome.EffectDone) call.first.outcome()).arguments();
     FailedCall recorded = call.recorded();
@@ -153,7 +154,7 @@ final class KeyInheritance {
             recorded == null
                 ? runs.operationKey(source, call.branch, call.firstPosition())
                 : recorded.getOperationKey())
-        .setFirstUsedMs(failed.firstUsedMs(call))
+        .setFirstUsedMs(failed.firstUsedMs(call, nowMs))
         .build();
   }
 

@@ -87,6 +87,11 @@ final class StepCommands {
           decision.addLimits(
               StepDecision.Limit.newBuilder().setJournal(journal).setPosition(position)));
       if (!request.fail()) {
+        for (FailedSteps.Call call : calls) {
+          if (failed.checkRetry(call, request.confirmed(), nowMs)) {
+            decision.setAction(StepAction.STEP_ACTION_REPEAT);
+          }
+        }
         calls.stream()
             .flatMap(call -> failed.expiryWarning(call, nowMs).stream())
             .distinct()

@@ -134,7 +134,7 @@ class WorkFactsTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"KEPT", "PASSED"})
+      names = {"KEPT", "KEPT_LATE", "PASSED"})
   void aWarningTellsOperatorsWhatToCheckAndDevelopersWhatToChange(Cause cause) {
     assertThat(cause.text()).matches(".*check [^.]+\\. [A-Z].*");
   }

@@ -415,7 +415,7 @@ public final class StateLint {
                     && each.context().isHandler()
                     && each.target().storage() == Storage.PLAIN_FIELD);
     report(
-        Rule.SHARED_STATE,
+        Rule.REPLICATED,
         exactTrace.events.stream()
             .filter(each ->
                 each.kind() == Kind.READ_IN_ATTEMPT
