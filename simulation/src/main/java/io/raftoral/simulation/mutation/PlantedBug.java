@@ -369,7 +369,7 @@ public enum PlantedBug {
       new CallAnswers(Names.ENGINE + "state.apply.Starts", "start", "info", 0)),
   OVERLAP_IGNORED(
       "a schedule does not look whether the run before is over",
-      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "fire", "openRun", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "isFree", "openRun", 0)),
   QUEUE_NEVER_FULL(
       "a queue does not look how many of its runs have not ended",
       new Returns(Names.ENGINE + "state.queue.LiveQueue", "isFull", 0)),
