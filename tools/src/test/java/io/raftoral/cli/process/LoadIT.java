@@ -108,7 +108,7 @@ class LoadIT {
   @Test
   void thirtyThousandRunsThatFailAtOnce() throws Exception {
     int runs = 30_000;
-    try (RaftoralClient client = startNodes(1, 256, false)) {
+    try (RaftoralClient client = startNodes(1, measured(256), false)) {
       Future<?> starts =
           forEach(runs, 256, i -> client.start(LoadNode.FAILING, "order-" + i, ""));
       long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
@@ -129,7 +129,7 @@ class LoadIT {
   @Test
   void tenThousandOrdersWhoseProviderHangs() throws Exception {
     int orders = 10_000;
-    try (RaftoralClient client = startNodes(3, 512, false)) {
+    try (RaftoralClient client = startNodes(3, measured(512), false)) {
       setHanging(true);
       Future<?> starts = forEach(orders, 16, i -> client.start(LoadNode.ORDER, "order-" + i, url(i)));
       long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(45);
@@ -146,7 +146,7 @@ class LoadIT {
 
   @Test
   void fiveThousandBranchesThatShareADatabasePool() throws Exception {
-    try (RaftoralClient client = startNodes(3, 512, false)) {
+    try (RaftoralClient client = startNodes(3, measured(512), false)) {
       Future<String> bills =
           background.submit(
               () -> client.start(LoadNode.BILLING, "billing", 5_000).result(MAX_WAIT));
@@ -161,7 +161,7 @@ class LoadIT {
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
   void aRollingRestartRepeatsNoStep(boolean everyNodeOwns) throws Exception {
-    try (RaftoralClient client = startNodes(3, 256, everyNodeOwns)) {
+    try (RaftoralClient client = startNodes(3, ChildJvm.quickStartFlags(256), everyNodeOwns)) {
       AtomicBoolean isRestarting = new AtomicBoolean(true);
       AtomicInteger orders = new AtomicInteger();
       Future<?> load =
@@ -187,8 +187,12 @@ class LoadIT {
       isRestarting.set(false);
       var _ = load.get();
 
+      var repeated = served.entrySet().stream().filter(calls -> calls.getValue() > 1).toList();
+      System.out.printf(
+          "Every node owns workflows: %b. %d orders, %d repeated steps. First term %d. %s%n",
+          everyNodeOwns, orders.get(), repeated.size(), firstTerm, samples());
       assertThat(served.size()).isEqualTo(2 * orders.get());
-      assertThat(served.entrySet().stream().filter(calls -> calls.getValue() > 1)).isEmpty();
+      assertThat(repeated).isEmpty();
     }
   }
 
@@ -284,7 +288,11 @@ class LoadIT {
     await().atMost(MAX_WAIT).until(() -> samples().stream().allMatch(LoadNode.Sample::isCaughtUp));
   }
 
-  private RaftoralClient startNodes(int count, int heapMib, boolean everyNodeOwns) throws IOException {
+  private static List<String> measured(int heapMib) {
+    return List.of("-Xmx" + heapMib + "m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError");
+  }
+
+  private RaftoralClient startNodes(int count, List<String> flags, boolean everyNodeOwns) throws IOException {
     List<String> addresses =
         FreePorts.find(count).stream().map(port -> "127.0.0.1:" + port).toList();
     String peers =
@@ -294,7 +302,7 @@ class LoadIT {
     for (int i = 0; i < count; i++) {
       commands.add(
           ChildJvm.command(
-              List.of("-Xmx" + heapMib + "m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError"),
+              flags,
               ChildJvm.CLASS_PATH,
               LoadNode.class.getName(),
               List.of(
