@@ -1904,7 +1904,7 @@ components:
           type: string
           description: |
             `effect`; `retry`, a failed side effect that will be retried; `timer`, `signal`, `child`, `condition`, `branches`, `queue`, `worker` and `memory`,
-            which the run waits for; `compute` and `code`, which it executes; `unrecorded`, a waiting step that may have begun before a failover;
+            which the run waits for; `throttled`, a step with too many calls in flight; `compute` and `code`, which it executes; `unrecorded`, a waiting step that may have begun before a failover;
             `cancelling`, a step for which the cancellation waits; or `blocked`
         name: {type: string}
         since: {type: [string, "null"], format: date-time}
