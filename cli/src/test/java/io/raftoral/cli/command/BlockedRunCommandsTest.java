@@ -228,7 +228,7 @@ class BlockedRunCommandsTest {
                 .contains("waits for an operator"));
     await().until(() -> run("workflow", "fail-step", "p", "charge").exitCode() == ExitCode.OK);
     assertThat(run("workflow", "result", "p").exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(run("workflow", "restart", "p", "--dry-run").err()).contains("retry-step");
+    assertThat(run("workflow", "restart", "p").err()).contains("retry-step", "--position");
 
     assertThat(run("workflow", "retry-step", "p").out())
         .isEqualTo("p retries its failed step with the same operation key\n");

@@ -3,7 +3,6 @@ package io.raftoral.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,7 +62,7 @@ class ConcurrentOperatorsTest {
                           return count("ship " + name);
                         })
                     .withTimeout(Duration.ofMinutes(1))
-                    .withRetry(RetryPolicy.NONE)
+                    .notOn(List.of(IllegalStateException.class))
                     .call();
             return context.receive("decision", String.class);
           });

@@ -124,7 +124,7 @@ class RunTimeoutsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 600})
-  void aRunThatWasCancelledInAPausedQueueHasASafeRestartPoint(int secondsBeforeFailover) {
+  void aRunThatWasCancelledInAPausedQueueAfterAFailoverNeedsAPosition(int secondsBeforeFailover) {
     var order =
         type(
             "w",
@@ -147,7 +147,9 @@ class RunTimeoutsTest {
       assertThat(statusAfter(cluster, 1)).isEqualTo(RunStatus.CANCELLED);
 
       cluster.client().queues().resume("paused");
-      cluster.client().restart("w", cluster.client().restartPoint("w"));
+      var plan = cluster.client().restartPlan("w", 0);
+      assertThat(plan.warning()).contains("outcome-unknown");
+      cluster.client().restart("w", plan.position());
       assertThat(statusAfter(cluster, 1)).isEqualTo(RunStatus.COMPLETED);
       assertThat(ledger).containsExactly("reserve", "release", "reserve", "charge");
     }

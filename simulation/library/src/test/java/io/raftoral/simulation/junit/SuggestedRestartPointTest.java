@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
@@ -32,7 +31,7 @@ class SuggestedRestartPointTest {
               return name;
             })
         .withTimeout(Duration.ofSeconds(10))
-        .withRetry(RetryPolicy.NONE)
+        .notOn(List.of(IllegalStateException.class))
         .call();
   }
 
@@ -46,7 +45,7 @@ class SuggestedRestartPointTest {
       cluster.start(type, "w", "");
       cluster.advance(Duration.ofMinutes(1));
       isShippingDown = false;
-      cluster.client().restart("w", cluster.client().restartPlan("w", 0).position());
+      cluster.client().restart("w", cluster.client().restartPoint("w"));
       cluster.client().handle("w").result();
       return calls;
     }
