@@ -3,11 +3,16 @@ package io.raftoral.spring.boot.test;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ScheduleDescription;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.client.Deadline;
 import io.raftoral.workflow.internal.client.RequestRouter;
+import io.raftoral.workflow.internal.node.AnnotatedSchedule;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -18,6 +23,7 @@ final class SimulatedApplication implements AutoCloseable {
   private static final String CLIENT = "raftoralClient";
   private static final String OUTBOX = "raftoralStarts";
   private static final String WORKER = "raftoralWorkerLifecycle";
+  private static final Duration DECLARATION_TIMEOUT = Duration.ofSeconds(15);
 
   private final ApplicationContext beans;
   private final Deque<Runnable> undo = new ArrayDeque<>();
@@ -27,10 +33,11 @@ final class SimulatedApplication implements AutoCloseable {
   }
 
   /** Does nothing if the application already uses another simulated cluster. */
-  static SimulatedApplication connect(ApplicationContext beans, VirtualCluster cluster) {
+  static SimulatedApplication connect(
+      ApplicationContext beans, List<WorkflowType<?, ?>> types, VirtualCluster cluster) {
     SimulatedApplication application = new SimulatedApplication(beans);
     try {
-      application.connect(cluster);
+      application.connect(types, cluster);
     } catch (RuntimeException | Error failed) {
       application.close();
       throw failed;
@@ -38,7 +45,7 @@ final class SimulatedApplication implements AutoCloseable {
     return application;
   }
 
-  private void connect(VirtualCluster cluster) {
+  private void connect(List<WorkflowType<?, ?>> types, VirtualCluster cluster) {
     RaftoralClient node = TestNodeCustomizer.clientOfTestNode(beans);
     List<RequestRouter> routers =
         Stream.of(node, beans.containsBean(CLIENT) ? beans.getBean(CLIENT) : null)
@@ -53,6 +60,7 @@ final class SimulatedApplication implements AutoCloseable {
     pause(WORKER);
     Lifecycle outbox = pause(OUTBOX);
     if (node != null) {
+      awaitDeclarations(node, types);
       moveQueuesAndSchedules(node, cluster.reliableClient());
     }
     RequestRouter simulated = Objects.requireNonNull(RequestRouter.of(cluster.client()));
@@ -72,6 +80,17 @@ final class SimulatedApplication implements AutoCloseable {
       return bean;
     }
     return null;
+  }
+
+  /** The node declares schedules on a thread of its own, which must not reach the simulation. */
+  private static void awaitDeclarations(RaftoralClient node, List<WorkflowType<?, ?>> types) {
+    List<String> declared = AnnotatedSchedule.of(types).stream().map(each -> each.id()).toList();
+    Deadline deadline = Deadline.after(DECLARATION_TIMEOUT);
+    // An earlier test may have deleted a schedule, so the wait can time out.
+    while (!deadline.isOver()
+        && !node.schedules().list().stream().map(each -> each.id()).toList().containsAll(declared)) {
+      LockSupport.parkNanos(10_000_000);
+    }
   }
 
   private void moveQueuesAndSchedules(RaftoralClient node, RaftoralClient simulated) {

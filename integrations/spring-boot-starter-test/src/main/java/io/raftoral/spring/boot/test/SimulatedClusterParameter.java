@@ -11,6 +11,7 @@ import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.client.ProtocolClient;
 import java.util.Arrays;
+import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -100,7 +101,7 @@ final class SimulatedClusterParameter
     if (!handlers.isEmpty()) {
       builder.worker(handlers::registerOn);
     }
-    builder.attach(cluster -> SimulatedApplication.connect(beans, cluster));
+    builder.attach(cluster -> SimulatedApplication.connect(beans, List.of(types), cluster));
     beans.getBeanProvider(PayloadStore.class).ifAvailable(builder::payloadStore);
     if (TestNodeCustomizer.clientOfTestNode(beans) instanceof ProtocolClient client
         && client.envelopes().codec() instanceof ValueCodec codec) {

@@ -13,6 +13,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.annotation.WorkflowSchedule;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import javax.sql.DataSource;
@@ -114,6 +115,15 @@ public class Billing {
     @SideEffect(timeout = "1m")
     private void add(String kind) {
       transactions.once(_ -> jdbc.sql("INSERT INTO entries VALUES (?)").param(kind).update());
+    }
+  }
+
+  /** Adds a row to the journal every Monday. */
+  @DistributedWorkflow
+  @WorkflowSchedule(cron = "0 6 * * MON", zone = "UTC")
+  public static class Report {
+    public void run() {
+      Workflow.startChild(Entry::run, Workflow.id() + "/entry", "report").result();
     }
   }
 

@@ -51,6 +51,7 @@ class BillingTest {
     assertThat(invoices()).containsExactly(900, 900);
     assertThat(entries("mail")).isEqualTo(2);
     assertThat(entries("close")).isEqualTo(61);
+    assertThat(entries("report")).isEqualTo(9);
   }
 
   @Test
