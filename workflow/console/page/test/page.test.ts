@@ -97,6 +97,18 @@ task('The overview shows a group of failing steps, and retries only that group',
   assert.deepEqual([filter?.type, filter?.where, step], [OUTAGE.type, [OUTAGE.where], 'charge']);
 });
 
+task('A group of runs that a bug blocks offers to drop their signal', async page => {
+  const where = '#failing=#signal deposit: java.lang.NullPointerException';
+  const bug = { ...OUTAGE, step: '#signal deposit', failureType: 'java.lang.NullPointerException', where, waiting: 39, sampleAttempt: 0, maxAttempts: null };
+  const row = (await overviewWith(page, [bug])).getByRole('row', { name: /order-42 is blocked until you deploy a fix/ });
+  await row.waitFor();
+  const preview = page.waitForRequest(/batches\?dryRun/);
+  await row.getByRole('button', { name: 'Drop the signal…' }).click();
+  const { action, filter, step } = (await preview).postDataJSON() as BatchStart;
+  assert.deepEqual([action, filter?.where, step], ['FAIL_STEP', [where], '#signal deposit']);
+  await page.getByText('The run continues with the next message').waitFor();
+});
+
 task(
   'A group whose messages differ shows each of them, and retries only the chosen one',
   async page => {
@@ -661,6 +673,24 @@ task('A blocked run says Blocked, and shows its error once with the next action'
     assert.equal(await page.locator('.facts .status').innerText(), 'Blocked');
     assert.equal(await page.getByText(message).count(), 1);
   }
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
+task('A run that a bug blocks offers to let the exception through', async page => {
+  const problem = { kind: 'ENGINE_FAILURE', message: 'the workflow code threw java.lang.NullPointerException', stack: ['shop.Order.run(Order.java:31)'] };
+  const bug = { ...OUTAGE, step: '#code', failureType: 'java.lang.NullPointerException', count: 1, waiting: 1, sampleAttempt: 0, maxAttempts: null };
+  const replicas = ['n1', 'n2', 'n3'].map(node => ({ node, state: 'BLOCKED', position: 11, problem }));
+  await page.route(/runs\/order-42\/replicas$/, route => route.fulfill({ json: { replicas } }));
+  await page.route(/failing-steps/, route => route.fulfill({ json: { groups: [bug] } }));
+  await page.route(/fail-step/, route => route.fulfill({ json: { done: true, command: "raftoral workflow fail-step order-42 '#code'" } }));
+  await page.goto(double.url + '#/run/order-42');
+  const notice = page.getByRole('region', { name: 'Blocked' });
+  await notice.getByText('Deploy a fix, which resumes the run').waitFor();
+  await notice.getByRole('button', { name: 'Let the exception through…' }).click();
+  await page.getByText('Sagas compensate').waitFor();
+  const sent = page.waitForRequest(/fail-step\?dryRun=false/);
+  await page.getByRole('dialog').getByRole('button', { name: 'Let the exception through' }).click();
+  assert.deepEqual((await sent).postDataJSON(), { step: '#code' });
   await page.unrouteAll({ behavior: 'wait' });
 });
 

@@ -23,7 +23,7 @@ export function failedSince(since: string): { status: string[]; endedFrom: strin
 }
 
 /** Retries the step of every run that matches a filter. */
-export function RetryAll({ label, filter, step = '' }: { label: string; filter: Partial<Filter>; step?: string }): JSX.Element | null {
+export function RetryAll({ label, filter, step = '', fail = false }: { label: string; filter: Partial<Filter>; step?: string; fail?: boolean }): JSX.Element | null {
   const [open, setOpen] = useState(false);
   return !useMayAct() ? null : (
     <>
@@ -32,7 +32,7 @@ export function RetryAll({ label, filter, step = '' }: { label: string; filter: 
       </button>
       {open && (
         <AfterTypes>
-          <BatchDialog action="RETRY_STEP" chosen="matching" filter={{ ...filterOf(new URLSearchParams()), ...filter }} step={step} onClose={() => setOpen(false)} />
+          <BatchDialog action={fail ? 'FAIL_STEP' : 'RETRY_STEP'} chosen="matching" filter={{ ...filterOf(new URLSearchParams()), ...filter }} step={step} onClose={() => setOpen(false)} />
         </AfterTypes>
       )}
     </>

@@ -10,7 +10,7 @@ import { AfterTypes, useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { type Edited, initialEdit, ValueEditor } from '../ui/value-editor';
 import { NameField, onlyName, schemaOf } from './run-actions';
-import { FAIL_EXPLAINED, RETRY_EXPLAINED } from './step';
+import { FAIL_EXPLAINED, isBug, letThroughExplained, RETRY_EXPLAINED } from './step';
 
 /** The selection: run numbers by workflow ID, or all runs that match the filter, including those on other pages. */
 export type Chosen = Map<string, number> | 'matching';
@@ -154,7 +154,7 @@ export function BatchDialog({
       {(plan?.leftOut ?? 0) > 0 && (
         <p>Excluded: {counted(plan!.leftOut!, 'workflow')} for which only an earlier run matches, or which stopped matching.</p>
       )}
-      <p class="muted">{known.explained} Runs that start or begin to match after this count are not affected.</p>
+      <p class="muted">{!isBug(step) ? known.explained : action === 'FAIL_STEP' ? letThroughExplained(step) : 'The runs replay their journals, and block again if the bug remains.'} Runs that start or begin to match after this count are not affected.</p>
       {(action === 'CANCEL' || action === 'TERMINATE') && (
         <label class="field">
           Reason (recorded with each run)

@@ -12,8 +12,9 @@ const NEXT_ACTIONS: Record<NonNullable<Blockage['kind']>, string> = {
 };
 
 /** The error that blocks a run or its shadows, shown once, with the next action. */
-export function BlockedNotice({ blockage, children }: { blockage: Blockage; children?: ComponentChildren }): JSX.Element {
+export function BlockedNotice({ blockage, onBug, children }: { blockage: Blockage; onBug: boolean; children?: ComponentChildren }): JSX.Element {
   const { stopsRun, nodes, message, kind } = blockage;
+  const action = onBug ? 'Deploy a fix, which resumes the run.' : ((kind === null ? undefined : NEXT_ACTIONS[kind]) ?? 'Fix the cause, then retry the replica.');
   return (
     <section class="notice bad failure" aria-label="Blocked">
       <p>
@@ -28,7 +29,7 @@ export function BlockedNotice({ blockage, children }: { blockage: Blockage; chil
         <Text value={message} max={3_000} />
       </p>
       <p>
-        <strong>Next action:</strong> {(kind === null ? undefined : NEXT_ACTIONS[kind]) ?? 'Fix the cause, then retry the replica.'} {children}
+        <strong>Next action:</strong> {action} {children}
       </p>
     </section>
   );

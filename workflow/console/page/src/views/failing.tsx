@@ -7,6 +7,7 @@ import { address } from '../router';
 import { Text } from '../ui/text';
 import { Took } from '../ui/time';
 import { RetryAll } from './attention';
+import { isBug, letThroughLabel } from './step';
 
 const SHOWN = 8;
 
@@ -80,18 +81,19 @@ function Row({ group }: { group: FailingGroup }): JSX.Element {
         </strong>{' '}
         {differ ? <Messages group={group} /> : <Text value={group.sampleMessage} max={300} />}
         {!differ && isSampled(group) && group.count > 1 && <span class="muted"> (other steps may have other messages)</span>}
-        {group.sampleAttempt > 0 && (
+        {(group.sampleAttempt > 0 || isBug(group.step)) && (
           <div class="muted">
             <a href={address(['run', group.sampleWorkflow])}>
               <Text value={group.sampleWorkflow} max={60} />
             </a>
-            , attempt {group.sampleAttempt + (limit === null ? '' : ' of ' + limit)}
+            {isBug(group.step) ? ' is blocked until you deploy a fix' : ', attempt ' + group.sampleAttempt + (limit === null ? '' : ' of ' + limit)}
             {group.polling > 0 && '; ' + count(group.polling) + ' asked to retry later'}
           </div>
         )}
       </td>
       <td class="right">
-        <RetryAll label="Retry group…" filter={{ type: group.type, where: [group.where] }} step={group.step} />
+        <RetryAll label="Retry group…" filter={{ type: group.type, where: [group.where] }} step={group.step} />{' '}
+        {isBug(group.step) && <RetryAll label={letThroughLabel(group.step) + '…'} filter={{ type: group.type, where: [group.where] }} step={group.step} fail />}
       </td>
     </tr>
   );

@@ -26,7 +26,7 @@ import { Journal } from './journal';
 import { HeaderList, RunNotes } from './notes';
 import { ReplicasView, ReplicaStrip, RetryBlocked } from './replicas';
 import { type Open, type Opened, RunDialog } from './run-dialog';
-import { mayRetryStep, waitingSteps } from './step';
+import { isBug, LetThrough, mayRetryStep, waitingSteps } from './step';
 import { Subject } from './subject';
 import { TimelineView } from './timeline';
 import { Variables } from './variables';
@@ -53,12 +53,15 @@ export function RunView({ route }: { route: Route }): JSX.Element {
   );
   // Only a workflow's latest run has replicas.
   const replicas = useLoad('replicas ' + id, signal => get<ReplicaList>(['runs', id, 'replicas'], {}, signal), version);
-  const isFailing = run.data?.doing.some(one => (one.failingSince ?? null) !== null) === true;
+  const isFailing =
+    run.data?.doing.some(one => (one.failingSince ?? null) !== null || one.kind === 'blocked') === true ||
+    replicas.data?.replicas.some(one => one.state === 'BLOCKED') === true;
   const failing = useLoad(
     'failing ' + isFailing + id,
     async signal => (isFailing ? (await get<{ groups: FailingGroup[] }>(['failing-steps'], { workflow: id }, signal)).groups : []),
     version,
   );
+  const bug = failing.data?.find(one => isBug(one.step));
   const [opened, setOpened] = useState<Opened | null>(null);
   // Once one run has called a model, assume that all runs of its type do.
   const [, setIsAgent] = useState(false);
@@ -122,7 +125,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
       )}
       {detail.failure !== null && detail.failure !== undefined && <FailureView failure={detail.failure} />}
       {blockage !== null && (
-        <BlockedNotice blockage={blockage}>
+        <BlockedNotice blockage={blockage} onBug={bug !== undefined}>
           {tab !== 'replicas' && (
             <RetryBlocked
               run={detail}
@@ -132,7 +135,8 @@ export function RunView({ route }: { route: Route }): JSX.Element {
                 run.reload();
               }}
             />
-          )}
+          )}{' '}
+          {bug !== undefined && <LetThrough run={detail} step={bug.step} onDone={run.reload} />}
         </BlockedNotice>
       )}
       {detail.endedAt === null && (

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { problemOf, send } from '../api/client';
 import type { Doing, Done, Run, RunDetail } from '../api/types';
-import { useExpectedRun } from '../session';
+import { useExpectedRun, useMayAct } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { announce } from '../ui/announce';
 import { Text } from '../ui/text';
@@ -12,6 +12,58 @@ import { usePauses } from './pauses';
 export const RETRY_EXPLAINED =
   'The step runs again with the same operation key, so a service that deduplicates by that key applies it once. Some services forget keys after 24 hours.';
 export const FAIL_EXPLAINED = "The workflow receives the step's last failure, and a saga compensates. A failed compensation is skipped.";
+
+/** Whether a failing step stands for an exception of the workflow's own code, which blocks its run. */
+export function isBug(step: string): boolean {
+  return /^#(code$|compensation$|signal )/.test(step);
+}
+
+/** The name of the action that fails a bug's step. */
+export function letThroughLabel(step: string): string {
+  return step.startsWith('#signal ') ? 'Drop the signal' : 'Let the exception through';
+}
+
+export function letThroughExplained(step: string): string {
+  return step.startsWith('#signal ')
+    ? 'The handler ends with its exception, and keeps the changes that it has made. The run continues with the next message.'
+    : step === '#compensation'
+      ? 'The compensation is skipped, and the remaining ones run. Undo its work by hand.'
+      : 'Sagas compensate, and the run fails unless its code catches the exception.';
+}
+
+/** The button that lets a blocked run's exception through. */
+export function LetThrough({ run, step, onDone }: { run: Run; step: string; onDone: () => void }): JSX.Element | null {
+  const [open, setOpen] = useState(false);
+  const meant = useExpectedRun();
+  return !useMayAct() ? null : (
+    <>
+      <button type="button" class="small" onClick={() => setOpen(true)}>
+        {letThroughLabel(step)}…
+      </button>
+      {open && (
+        <ActionDialog<Done>
+          title={
+            <>
+              {letThroughLabel(step)} in <Text value={run.workflow} max={60} />
+            </>
+          }
+          confirm={letThroughLabel(step)}
+          danger
+          form={step}
+          send={({ dryRun, key }: Try) => send('POST', ['runs', run.workflow, 'fail-step'], JSON.stringify({ step }), { query: { dryRun, run: meant(run) }, key })}
+          onDone={() => {
+            announce('The run continues with the exception');
+            setOpen(false);
+            onDone();
+          }}
+          onClose={() => setOpen(false)}
+        >
+          <p>{letThroughExplained(step)} A deployment that fixes the bug resumes the run without this.</p>
+        </ActionDialog>
+      )}
+    </>
+  );
+}
 
 /** Returns the names of the steps with these kinds of activity. */
 function stepsIn(run: Run, kinds: string[]): string[] {

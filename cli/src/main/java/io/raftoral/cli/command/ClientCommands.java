@@ -33,6 +33,7 @@ public final class ClientCommands {
         .addSubcommand(new StepCommand.RetryStep(screen, new ConnectionOptions(environment)))
         .addSubcommand(new RetryStepsCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new StepCommand.FailStep(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new RetryStepsCommand.FailSteps(screen, new ConnectionOptions(environment)))
         .addSubcommand(new PauseTypeCommand.Pause(screen, new ConnectionOptions(environment)))
         .addSubcommand(new PauseTypeCommand.Resume(screen, new ConnectionOptions(environment)))
         .addSubcommand(new CompleteStepCommand(screen, new ConnectionOptions(environment)))

@@ -21,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "failing",
     description =
-        "Show the steps that are being retried or wait for an operator, by workflow type, step and exception.",
+        "Show the steps that are being retried or wait for an operator, and the bugs that block runs, by workflow type, step and exception.",
     mixinStandardHelpOptions = true)
 final class FailingCommand implements Callable<Integer> {
   private final Screen screen;
@@ -92,10 +92,10 @@ final class FailingCommand implements Callable<Integer> {
                     : age.toMinutes() > 0
                         ? age.toMinutes() + " min"
                         : Math.max(0, age.toSeconds()) + " s"));
-    if (group.sampleAttempt() > 0) {
+    if (group.sampleAttempt() > 0 || group.isBug()) {
       String message = group.sampleMessage().isEmpty() ? "" : ": " + group.sampleMessage();
-      screen.line(
-          "  sample  " + oneLine(group.sampleWorkflowId() + ", " + attempt(group) + message));
+      String state = group.isBug() ? "blocked by a bug" : attempt(group);
+      screen.line("  sample  " + oneLine(group.sampleWorkflowId() + ", " + state + message));
     }
     if (group.messages().size() > 1) {
       long counted = group.messages().stream().mapToLong(FailingStepGroup.Message::count).sum();
@@ -117,7 +117,12 @@ final class FailingCommand implements Callable<Integer> {
               + type
               + " --failing "
               + ShellWords.printable(cause);
-      if (group.messages().size() > 1) {
+      if (group.isBug()) {
+        screen.line("  repair  deploy a fix, or let the exception through:", Tone.FAINT);
+        screen.line(
+            "          raftoral workflow fail-steps" + type + " --failing " + ShellWords.printable(cause),
+            Tone.FAINT);
+      } else if (group.messages().size() > 1) {
         for (FailingStepGroup.Message each : group.messages()) {
           String message = " --message=" + ShellWords.printable(each.text());
           screen.line(retry + message + " --rate 1/1s", Tone.FAINT);

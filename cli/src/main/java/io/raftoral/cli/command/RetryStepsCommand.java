@@ -15,6 +15,7 @@ import io.raftoral.workflow.internal.client.RunTargets;
 import io.raftoral.workflow.internal.payload.SearchValues;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The {@code workflow retry-steps} command. */
+/** {@code workflow retry-steps} and {@code fail-steps}. */
 @Command(
     name = "retry-steps",
     description = {
@@ -32,7 +33,7 @@ import picocli.CommandLine.Option;
       "It restarts no run that has ended meanwhile. If you interrupt it, run it again for the rest."
     },
     mixinStandardHelpOptions = true)
-final class RetryStepsCommand implements Callable<Integer> {
+sealed class RetryStepsCommand implements Callable<Integer> {
   private static final int MAX_RUNS = 100_000;
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
 
@@ -68,7 +69,7 @@ final class RetryStepsCommand implements Callable<Integer> {
       names = "--rate",
       paramLabel = "N/TIME",
       converter = PutQueueCommand.RateArgument.class,
-      description = "Retries per period, evenly spaced (default: 1/1s), or unlimited.")
+      description = "Runs per period, evenly spaced (default: 1/1s), or unlimited.")
   private Rate rate = new Rate(1, Duration.ofSeconds(1));
 
   @Option(names = "--dry-run", description = "Only count the runs, and show the duration.")
@@ -80,12 +81,52 @@ final class RetryStepsCommand implements Callable<Integer> {
       description = "The requester to record with the runs (default: the operating system user).")
   private String by = System.getProperty("user.name", "");
 
-  private int retried;
+  private int decided;
   private int skipped;
 
   RetryStepsCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;
     this.client = client;
+  }
+
+  @Command(
+      name = "fail-steps",
+      description = {
+        "Give up on a group of failing steps at a rate, oldest run first, or let a bug's exception through.",
+        "Sagas compensate, and a signal whose handler has the bug is dropped."
+      },
+      mixinStandardHelpOptions = true)
+  static final class FailSteps extends RetryStepsCommand {
+    FailSteps(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String verb() {
+      return "Failed";
+    }
+
+    @Override
+    void checkType(RaftoralClient cluster, String name) {
+      // A step can be failed during a pause.
+    }
+
+    @Override
+    void decide(RaftoralClient run, String id, String step) {
+      run.failStep(id, step);
+    }
+  }
+
+  String verb() {
+    return "Retried";
+  }
+
+  void checkType(RaftoralClient cluster, String name) {
+    RunTargets.requireUnpaused(cluster, () -> name);
+  }
+
+  void decide(RaftoralClient run, String id, String step) {
+    RunTargets.retryOpenStep(run, id, step, UUID.randomUUID().toString());
   }
 
   @Override
@@ -106,7 +147,7 @@ final class RetryStepsCommand implements Callable<Integer> {
       long startNanos = System.nanoTime();
       long reportedNanos = startNanos - PROGRESS_INTERVAL.toNanos();
       for (Map.Entry<String, Long> run : runs.entrySet()) {
-        int left = runs.size() - retried - skipped;
+        int left = runs.size() - decided - skipped;
         if (System.nanoTime() - reportedNanos >= PROGRESS_INTERVAL.toNanos()) {
           reportedNanos = System.nanoTime();
           screen
@@ -118,12 +159,12 @@ final class RetryStepsCommand implements Callable<Integer> {
                       + " left");
           screen.err().flush();
         }
-        RunTargets.requireUnpaused(cluster, () -> type);
+        checkType(cluster, type);
         if (dryRun) {
           break;
         }
         startNanos = System.nanoTime();
-        retry(
+        apply(
             cluster.actingFor(by).forRun(run.getValue()), run.getKey(), group.substring(0, colon));
         if (left > 1) {
           Thread.sleep(interval.minusNanos(System.nanoTime() - startNanos));
@@ -134,10 +175,10 @@ final class RetryStepsCommand implements Callable<Integer> {
               ? Json.text(
                   Json.object()
                       .put("runs", runs.size())
-                      .put("retried", retried)
+                      .put(verb().toLowerCase(Locale.ROOT), decided)
                       .put("skipped", skipped))
               : dryRun
-                  ? "Nothing was retried (dry run)."
+                  ? "Nothing was " + verb().toLowerCase(Locale.ROOT) + " (dry run)."
                   : progress(runs.size())
                       + ". raftoral workflow failing shows the steps that still fail.");
     }
@@ -171,10 +212,10 @@ final class RetryStepsCommand implements Callable<Integer> {
     }
   }
 
-  private void retry(RaftoralClient run, String id, String step) {
+  private void apply(RaftoralClient run, String id, String step) {
     try {
-      RunTargets.retryOpenStep(run, id, step, UUID.randomUUID().toString());
-      retried++;
+      decide(run, id, step);
+      decided++;
     } catch (RefusedException refused) {
       if (!MOVED_ON.contains(refused.code()) || RefusalDetail.of(refused) != RefusalDetail.NONE) {
         throw refused;
@@ -184,8 +225,9 @@ final class RetryStepsCommand implements Callable<Integer> {
   }
 
   private String progress(int total) {
-    return "Retried "
-        + retried
+    return verb()
+        + " "
+        + decided
         + " of "
         + total
         + (total == 1 ? " run" : " runs")

@@ -60,6 +60,11 @@ abstract class StepCommand implements Callable<Integer> {
     }
 
     @Override
+    boolean isAboutBug() {
+      return step.startsWith("#");
+    }
+
+    @Override
     Decision decide(RaftoralClient cluster, String id, String requestId) {
       if (dryRun) {
         return new Decision(
@@ -84,7 +89,8 @@ abstract class StepCommand implements Callable<Integer> {
       name = "fail-step",
       description = {
         "Give up on a side effect or task that waits for a retry.",
-        "The workflow code receives its last failure, and a saga compensates."
+        "The workflow code receives its last failure, and a saga compensates.",
+        "For a bug, such as '#code' or '#signal NAME', lets its exception through."
       },
       mixinStandardHelpOptions = true)
   static final class FailStep extends StepCommand {
@@ -96,13 +102,25 @@ abstract class StepCommand implements Callable<Integer> {
     }
 
     @Override
+    boolean isAboutBug() {
+      return step.startsWith("#");
+    }
+
+    @Override
     Decision decide(RaftoralClient cluster, String id, String requestId) {
       cluster.failStep(id, step, requestId);
-      return new Decision(true, "receives the last failure of " + step, "");
+      return new Decision(
+          true,
+          (step.startsWith("#") ? "continues with the exception of " : "receives the last failure of ")
+              + step,
+          "");
     }
   }
 
   record Decision(boolean accepted, String outcome, String warning) {}
+
+  /** Whether the request itself unblocks the run, which the replicas may not show yet. */
+  abstract boolean isAboutBug();
 
   /** Sends the request, unless this is a dry run. */
   abstract Decision decide(RaftoralClient cluster, String id, String requestId);
@@ -116,7 +134,8 @@ abstract class StepCommand implements Callable<Integer> {
         screen.err().println("raftoral: warning: the " + decision.warning());
         json.put("keyWarning", decision.warning());
       }
-      BlockedNotice blocked = BlockedNotice.of(cluster, id);
+      BlockedNotice blocked =
+          isAboutBug() ? new BlockedNotice(id, null) : BlockedNotice.of(cluster, id);
       screen.line(client.json() ? Json.text(blocked.addTo(json)) : id + " " + decision.outcome());
       if (!client.json() && decision.accepted()) {
         keyWarnings(cluster).forEach(warning -> screen.line("Warning: " + warning));

@@ -11,6 +11,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowContext;
@@ -75,6 +76,7 @@ class FailingCommandTest {
                     .call());
             throw new IllegalStateException("undo");
           });
+      case "bug" -> kind.substring(9);
       case "400", "503" ->
           throwing(context, "book", new IOException("HTTP " + kind)).withRetry(DAILY).call();
       default ->
@@ -168,6 +170,45 @@ class FailingCommandTest {
       assertThat(attempt("400")).isOne();
     } finally {
       ids.forEach(id -> node.client().terminate(id, "done"));
+    }
+  }
+
+  @Test
+  void blockedRunsAreListedMeteredAndLetThroughAsAGroup() {
+    List<String> ids = List.of("bug-1", "bug-2", "bug-3");
+    String group = "#code: java.lang.StringIndexOutOfBoundsException";
+    try {
+      ids.forEach(id -> {
+        var _ = node.client().start(ORDER, id, "bug");
+      });
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptions()
+          .untilAsserted(() -> {
+            assertThat(workflow("list", "--where", "#failing=" + group).out()).contains(ids);
+            assertThat(
+                    registry.get("raftoral.engine.steps.waiting").tag("effect", "#code").gauge().value())
+                .isEqualTo(3);
+          });
+      assertThat(workflow("failing").out())
+          .contains("step " + group, "blocked by a bug", "fail-steps --type order --failing '#code");
+
+      assertThat(workflow("fail-step", "bug-1", "#code").out())
+          .isEqualTo("bug-1 continues with the exception of #code\n");
+      assertThat(workflow("fail-steps", "--type=order", "--failing=" + group, "--rate=unlimited").out())
+          .startsWith("Failed 2 of ");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() ->
+              ids.stream()
+                  .allMatch(id -> node.client().describe(id).summary().status() == RunStatus.FAILED));
+    } finally {
+      for (String id : ids) {
+        if (!node.client().describe(id).summary().status().ended()) {
+          node.client().terminate(id, "done");
+        }
+        node.client().erase(id);
+      }
     }
   }
 

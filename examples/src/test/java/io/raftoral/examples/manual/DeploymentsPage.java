@@ -6,6 +6,7 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Path;
+import java.time.DateTimeException;
 
 /** The examples of docs/deployments.md. */
 abstract class DeploymentsPage {
@@ -25,7 +26,7 @@ abstract class DeploymentsPage {
         .assertCompatible();
   }
 
-  @DistributedWorkflow(suspendOn = {NullPointerException.class, ClassCastException.class})
+  @DistributedWorkflow(suspendOn = DateTimeException.class)
   static class Screening {
     public void run() {
       if (!Workflow.nextEffectIs("charge")) {

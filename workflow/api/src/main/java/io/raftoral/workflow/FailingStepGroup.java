@@ -8,6 +8,8 @@ import java.util.List;
  * RaftoralClient#failingSteps()}. A step is failing from its first retryable failure until it
  * succeeds, fails for good or is cancelled. The group's oldest step serves as its sample.
  *
+ * <p>A {@linkplain #isBug bug} that blocks a run is listed as a step that waits for an operator.
+ *
  * @param workflowType the name of the workflow type
  * @param step the name of the side effect, task or compensation
  * @param failureType the class of the last attempt's exception. A {@link RetryLaterException}
@@ -49,6 +51,15 @@ public record FailingStepGroup(
    * @param filter a filter for the runs that have such a step
    */
   public record Message(String text, long count, RunFilter filter) {}
+
+  /**
+   * Whether these runs are blocked by an exception of their own code; see {@link
+   * WorkflowType#withSuspendOn}. The step is then {@code #code}, {@code #compensation} or {@code
+   * #signal NAME}, and has no attempts.
+   */
+  public boolean isBug() {
+    return step.startsWith("#") && sampleAttempt == 0;
+  }
 
   @Override
   public String toString() {

@@ -67,7 +67,10 @@ public interface RunOperator {
    * an operator} or is held by a pause. The workflow code receives its last failure, or an {@link
    * IllegalStateException} if it has had no attempt, and a saga compensates.
    *
-   * @param step the name of the side effect
+   * <p>For a {@linkplain FailingStepGroup#isBug bug}, this lets its exception through once. In a
+   * signal handler, that drops the rest of the one signal's handling, and the run continues.
+   *
+   * @param step the name of the side effect or bug
    * @throws RefusedException with code {@code RUN_ENDED}, or {@code BAD_REQUEST} if the step is not
    *     waiting
    */

@@ -13,8 +13,8 @@ public record RunWarning(String kind, String message, long count) {
   public static final String UNHANDLED_MESSAGE = "unhandled-message";
 
   /**
-   * A signal or update was handled after the workflow's main code had returned, or after another
-   * handler had called {@code continueAsNew}.
+   * A handler started after the workflow's main code had returned, or finished after {@code
+   * continueAsNew} had fixed the next run's input.
    */
   public static final String LATE_MESSAGE = "late-message";
 

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param runsOn the nodes that must be able to run this type: {@link #EVERY_NODE}, {@link
  *     #SOME_NODES} or a node {@linkplain NodeBuilder#label label}
  * @param searchable the search attributes of this type's runs; see {@link #withSearchable}
- * @param suspendOn the exceptions that block a run instead of failing it; see {@link
+ * @param suspendOn further exceptions that block a run instead of failing it; see {@link
  *     #withSuspendOn}
  */
 public record WorkflowType<I, O extends @Nullable Object>(
@@ -225,14 +225,16 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   /**
-   * Returns a copy whose runs block until a fix is deployed, instead of failing, if their code
-   * throws one of these exceptions, or a subclass. When such an exception leaves a saga, a
+   * Returns a copy that treats further exceptions, and their subclasses, as bugs. {@link
+   * NullPointerException}, {@link ClassCastException}, {@link IndexOutOfBoundsException}, {@link
+   * ArithmeticException} and {@link LinkageError} always are. When a bug leaves a saga, a
    * compensation, a branch, a signal handler or the workflow itself, the run is blocked before
-   * anything is compensated or recorded. A deployment or {@link RaftoralClient#retry} replays it.
+   * anything is compensated or recorded. A deployment or {@link RaftoralClient#retry} replays it,
+   * and {@link RaftoralClient#failStep} lets the exception through.
    *
    * <p>The code's own {@code catch} and {@code finally} blocks inside those units run first.
-   * Recorded failures of side effects, and every {@link RaftoralException}, fail the run as usual.
-   * The setting is not recorded, so it also applies to open runs.
+   * Recorded failures of side effects, and every {@link RaftoralException}, fail the run as usual,
+   * and an update's exceptions go to its caller. The setting is not recorded, so it also applies to open runs.
    */
   public WorkflowType<I, O> withSuspendOn(List<Class<? extends Throwable>> exceptions) {
     return new WorkflowType<>(

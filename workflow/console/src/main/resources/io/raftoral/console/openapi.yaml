@@ -627,7 +627,9 @@ paths:
       tags: [actions]
       operationId: failStep
       summary: Give up on a side effect or task that waits for a retry
-      description: The workflow code receives its last failure, and a saga compensates.
+      description: >-
+        The workflow code receives its last failure, and a saga compensates. For a bug that blocks the run, which `/failing-steps` lists as
+        `#code`, `#compensation` or `#signal NAME`, this lets its exception through once. In a handler, that drops the one signal.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}

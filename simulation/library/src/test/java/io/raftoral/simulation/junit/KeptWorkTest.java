@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftoral.workflow.ContinueOptions;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
@@ -649,25 +650,22 @@ class KeptWorkTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"throws", "returns", "guarded", "waits"})
-  void anUpdateThatSucceedsDuringTheFinalCompensationIsReported(String form) {
+  void anUpdateDuringTheFinalCompensationIsRefused(String form) {
     List<String> warnings =
         run(
             (context, _) -> reserve(context, form),
             cluster -> {
               cluster.advance(ofMillis(2_500));
-              var _ =
+              Throwable refusal =
                   catchThrowable(() ->
                       cluster
                           .client()
                           .handle("w", String.class)
                           .update("confirm", Boolean.class, ""));
+              assertThat(refusal instanceof RefusedException).isEqualTo(!form.equals("waits"));
             });
 
     assertThat(held).isEmpty();
-    assertThat(warnings)
-        .isEqualTo(
-            Set.of("throws", "returns").contains(form)
-                ? List.of(RunWarning.LATE_MESSAGE)
-                : List.of());
+    assertThat(warnings).isEmpty();
   }
 }

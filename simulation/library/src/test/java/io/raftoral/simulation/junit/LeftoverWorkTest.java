@@ -5,12 +5,14 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
@@ -218,8 +220,8 @@ class LeftoverWorkTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"main, late-message", "branch, late-message", "guarded, ''"})
-  void anUpdateDuringTheCompensationOfACancelledRunIsReported(String form, String warned) {
+  @ValueSource(strings = {"main", "branch", "guarded"})
+  void anUpdateDuringTheCompensationOfACancelledRunIsRefused(String form) {
     WorkflowCode<String, String> code =
         (context, _) -> {
           AtomicBoolean closed = new AtomicBoolean();
@@ -252,15 +254,12 @@ class LeftoverWorkTest {
             cluster -> {
               cancelSoon(cluster);
               cluster.advance(ofMillis(300));
-              var _ =
-                  catchThrowable(() ->
-                      cluster
-                          .client()
-                          .handle("w", String.class)
-                          .update("confirm", String.class, ""));
+              assertThatThrownBy(() ->
+                      cluster.client().handle("w", String.class).update("confirm", String.class, ""))
+                  .isInstanceOf(RefusedException.class);
             });
 
-    assertThat(warnings).isEqualTo(warned);
+    assertThat(warnings).isEmpty();
   }
 
   @Test

@@ -61,7 +61,7 @@ public @interface DistributedWorkflow {
   String[] searchable() default {};
 
   /**
-   * The exceptions that indicate a bug in the workflow code, such as {@code NullPointerException}.
+   * Further exceptions that indicate a bug in the workflow code, as {@code NullPointerException} does.
    * They block the run until fixed code is deployed, instead of compensating and failing it. See
    * {@link io.raftoral.workflow.WorkflowType#withSuspendOn}.
    */

@@ -434,7 +434,7 @@ public final class StateLint {
           Rule.SHARED_STATE,
           rules.select(each -> each.kind() == Kind.CONTINUE_AS_NEW),
           each -> each.what() + " while a handler may be waiting",
-          "the handler is cancelled; first call Workflow.await(() -> Workflow.handlersFinished())");
+          "the next run's input lacks what that handler still changes; first call Workflow.await(() -> Workflow.handlersFinished())");
     }
   }
 

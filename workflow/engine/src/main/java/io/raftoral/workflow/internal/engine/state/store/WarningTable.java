@@ -7,8 +7,10 @@ import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.internal.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.internal.engine.state.model.Applied;
 import io.raftoral.workflow.internal.engine.state.model.OldLogRule;
+import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.wire.CompletionToken;
+import io.raftoral.workflow.internal.wire.Format;
 import io.raftoral.workflow.internal.wire.WarningCodec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -151,14 +153,19 @@ public final class WarningTable {
 
   /**
    * Reports the inbox of a run that ends. Messages beyond the command's budget are only counted.
+   * From format 11, updates are left out, because their callers get a refusal.
    */
   void addPendingMessages(RunInfo run, long pending) {
     Map<String, Long> counts = new TreeMap<>();
+    long[] unread = {pending};
     writer.scan(
         writer.keys.inbox(run.slot(), run.run()),
         (_, value) -> {
-          counts.merge(
-              CompletionToken.withoutId(RecordCodec.decodeInbox(0, value).name()), 1L, Long::sum);
+          InboxEntry message = RecordCodec.decodeInbox(0, value);
+          unread[0]--;
+          if (!message.update() || writer.meta.format() < Format.ELEVENTH) {
+            counts.merge(CompletionToken.withoutId(message.name()), 1L, Long::sum);
+          }
           writer.deferred.chargeRead(value.length);
           return writer.deferred.hasBudget();
         });
@@ -171,9 +178,8 @@ public final class WarningTable {
                     + name
                     + "; send it to a new run if it still matters",
                 count)));
-    long unread = pending - counts.values().stream().mapToLong(Long::longValue).sum();
-    if (unread > 0 && writer.deferred.isLimited()) {
-      add(run, new RunWarning(RunWarning.UNHANDLED_MESSAGE, OTHERS, unread));
+    if (unread[0] > 0 && writer.deferred.isLimited()) {
+      add(run, new RunWarning(RunWarning.UNHANDLED_MESSAGE, OTHERS, unread[0]));
     }
   }
 
