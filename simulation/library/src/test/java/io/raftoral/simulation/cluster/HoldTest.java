@@ -217,6 +217,7 @@ class HoldTest {
     cluster.skip(Duration.ofDays(1));
     cluster.client.handle("a").signal("decision", "approved");
     recovery.resumeExcept(List.of());
+    awaitStatus("a", RunStatus.COMPLETED);
     assertThat(cluster.client.handle("a", String.class).result()).isEqualTo("approved");
   }
 
