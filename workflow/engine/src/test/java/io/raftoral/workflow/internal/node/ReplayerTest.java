@@ -231,7 +231,7 @@ class ReplayerTest {
             });
 
     assertThatThrownBy(ofBackup().register(throwing)::assertCompatible)
-        .hasMessageContainingAll("throws java.lang.NullPointerException", "ReplayerTest.java");
+        .hasMessageContainingAll("threw java.lang.NullPointerException", "ReplayerTest.java");
   }
 
   @Test
