@@ -878,7 +878,7 @@ class HttpApiTest {
         "PUT",
         path,
         """
-        {"type": "purchase", "input": {"item": "x", "cents": 1}, "cron": "@yearly", "queue": {"name": "closed", "key": "k", "deduplicationKey": "d"}}\
+        {"type": "purchase", "input": {"item": "x", "cents": 1}, "cron": "@yearly", "overlap": "SKIP", "queue": {"name": "closed", "key": "k", "deduplicationKey": "d"}}\
         """);
     String range = "{\"from\": \"2020-01-01T00:00:00Z\", \"before\": \"2023-01-01T00:00:00Z\"}";
 
