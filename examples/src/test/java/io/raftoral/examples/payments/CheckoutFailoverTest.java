@@ -59,7 +59,7 @@ class CheckoutFailoverTest {
         await()
             .atMost(PATIENCE)
             .until(() -> anyNode().client().describe("order-42").owner(), Objects::nonNull);
-    Objects.requireNonNull(nodes.remove(owner)).close();
+    Objects.requireNonNull(nodes.remove(owner)).close(Duration.ZERO);
     await().atMost(PATIENCE).until(() -> server.responses(CONFIRM).contains(409));
     released.complete(true);
 
