@@ -170,7 +170,7 @@ class MembershipTest {
         assertThat(joined.client().handle("before", Integer.class).result()).isEqualTo(2);
       }
       assertThat(DataDirectory.readIdentity(directory.resolve("n4")).origin())
-          .isEqualTo(backup.id());
+          .isEqualTo(backup.id() + "-held/test");
       try (RaftoralNode restartedNode = joining(restored, "n4", fourthAddress).start()) {
         assertThat(restartedNode.client().start(TWICE, "after", 2).result()).isEqualTo(4);
       }
