@@ -163,6 +163,7 @@ class MembershipTest {
     restored.builder("n1").restoreId("test").restore(file);
     try (restored) {
       RaftoralClient client = restored.start("n1").client();
+      client.recovery().resumeExcept(List.of());
       assertThat(client.clusterStatus().nodes()).extracting(NodeStatus::node).containsExactly("n1");
       client.addNode("n4", fourthAddress);
       try (RaftoralNode joined = joining(restored, "n4", fourthAddress).start()) {
