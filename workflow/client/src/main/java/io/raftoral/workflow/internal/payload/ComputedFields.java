@@ -75,10 +75,8 @@ final class ComputedFields {
       DeserializationContext context) {
     // Without arguments, the value may be a default that another constructor replaces.
     boolean mayBeComputed =
-        initial != null
-            && (hasArguments || field.getDeclaringClass().getDeclaredConstructors().length == 1)
-            && isImmutable(initial);
-    if (mayBeComputed && context.getAttribute(FINDINGS) instanceof Findings findings && !mayBeCurrentTime(initial)) {
+        hasArguments || field.getDeclaringClass().getDeclaredConstructors().length == 1;
+    if (mayBeComputed && initial != null && isImmutable(initial) && context.getAttribute(FINDINGS) instanceof Findings findings && !mayBeCurrentTime(initial)) {
       // Nested beans have been checked, and checking them again would take exponential time.
       context.setAttribute(FINDINGS, false);
       if (Objects.equals(initial, field.getValue(constructor.get()))) {

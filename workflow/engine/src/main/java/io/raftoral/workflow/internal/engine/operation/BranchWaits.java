@@ -266,7 +266,7 @@ public final class BranchWaits {
       HandlerGate gate = context.incarnation.handlerGate();
       boolean isCleanupWait = purpose != null && gate.beginWait(branch, purpose);
       UpdateHold hold = context.incarnation.updateHold();
-      boolean needsUpdates = purpose != null && hold.beginWait(branch, purpose);
+      boolean needsUpdates = purpose != null && hold.beginWait(branch.scope(), purpose);
       Outcome outcome;
       try {
         outcome =
@@ -285,7 +285,7 @@ public final class BranchWaits {
           gate.endCleanupWait();
         }
         if (needsUpdates) {
-          hold.endMessageWait(branch);
+          hold.endMessageWait(branch.scope());
         }
       }
       BranchTurn turn = branch.turn();

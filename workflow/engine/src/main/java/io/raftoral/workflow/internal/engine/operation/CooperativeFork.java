@@ -145,10 +145,10 @@ final class CooperativeFork<T extends @Nullable Object> {
   private void releaseUpdates() {
     UpdateHold hold = context.incarnation.updateHold();
     if (hasCompensated) {
-      hold.begin(parent);
+      hold.begin(parent.scope());
     }
     if (cancelled) {
-      hold.setJoinDecided(parent, false);
+      hold.setJoinDecided(parent.scope(), false);
       context.lastTurn().onLosersEnded(parent);
     }
   }
@@ -247,7 +247,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (Invariants.ENABLED) {
       branch.requireTurn().checkIsHolder();
     }
-    hasCompensated |= context.incarnation.updateHold().onBranchEnded(branch);
+    hasCompensated |= context.incarnation.updateHold().onBranchEnded(branch.scope());
     open.remove(index);
     itemAnswers.addAll(branch.scope().markerAnswers());
     if (!cancelled) {
@@ -306,7 +306,7 @@ final class CooperativeFork<T extends @Nullable Object> {
 
   private void cancelOpenBranches(String reason) {
     if (!cancelled) {
-      context.incarnation.updateHold().setJoinDecided(parent, true);
+      context.incarnation.updateHold().setJoinDecided(parent.scope(), true);
     }
     cancelled = true;
     open.values().forEach(branch -> branch.requireTurn().cancel(reason));

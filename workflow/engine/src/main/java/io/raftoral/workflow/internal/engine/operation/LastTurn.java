@@ -122,7 +122,7 @@ final class LastTurn {
   /** Called when the entry method has returned. A late update could no longer count. */
   void onReturned(Branch main) {
     if (keepsOrder) {
-      main.incarnation().updateHold().begin(main);
+      main.incarnation().updateHold().begin(main.scope());
     }
   }
 

@@ -219,7 +219,7 @@ public final class BranchSagas {
       boolean hasCompensations = !compensations.isEmpty();
       if (hasCompensations) {
         onCleanup();
-        branch.incarnation().updateHold().begin(branch);
+        branch.incarnation().updateHold().begin(branch.scope());
       }
       if (!hasCompensations && own.children.isEmpty()
           || !host.info().has(RecordedRule.SAGAS_END_CHILDREN)) {

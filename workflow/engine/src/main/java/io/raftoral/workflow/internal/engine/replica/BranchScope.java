@@ -5,6 +5,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.internal.base.InheritedVariables;
 import io.raftoral.workflow.internal.base.RecordedRule;
+import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.spi.Current;
 import java.lang.reflect.Type;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * BranchSagas}, {@link HandlerFailures} and {@link JournalLimit}. {@link Ending} lists the ways in
  * which that code ends.
  */
-public final class BranchScope {
+public final class BranchScope implements UpdateHold.Code {
 
   /** Why a branch was started. */
   enum Kind {
@@ -421,6 +422,28 @@ public final class BranchScope {
   public @Nullable ReplicatedVar<?> variable(String name) {
     ReplicatedVar<?> own = variables.get(name);
     return own != null || parent == null ? own : parent.variable(name);
+  }
+
+  @Override
+  public boolean isCleanup() {
+    return cancellation.isShielded() || cancellation.wasCancelled();
+  }
+
+  @Override
+  public boolean continues(UpdateHold.Code other) {
+    return other instanceof BranchScope scope
+        && isWithin(scope)
+        && belongsToHandler() == scope.belongsToHandler();
+  }
+
+  @Override
+  public void wakeDispatchers() {
+    BranchTurn turn = branch.turn();
+    if (turn != null) {
+      try (ShortLock _ = host.hold()) {
+        turn.turns().eventOrder().wakeDispatchers();
+      }
+    }
   }
 
   /** Whether {@code other} is this scope or one of its ancestors. */

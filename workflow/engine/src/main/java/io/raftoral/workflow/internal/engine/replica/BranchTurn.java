@@ -152,7 +152,7 @@ public final class BranchTurn {
     if (branch.scope().isHandler()) {
       turns.onHandlerFinished(this);
     }
-    var _ = branch.incarnation().updateHold().onBranchEnded(branch);
+    var _ = branch.incarnation().updateHold().onBranchEnded(branch.scope());
     turns.passOn(this);
     branch.incarnation().removeCooperative(branch);
   }

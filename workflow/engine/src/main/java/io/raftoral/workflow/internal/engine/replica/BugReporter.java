@@ -5,6 +5,8 @@ import io.raftoral.proto.v1.WorkflowProto.StepState;
 import io.raftoral.workflow.internal.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.internal.engine.runtime.ShortLock;
 import io.raftoral.workflow.internal.engine.state.model.Command;
+import io.raftoral.workflow.internal.engine.state.model.RunHead;
+import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.wire.Format;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +22,24 @@ final class BugReporter {
   /** The delay before a report is proposed again. */
   private static final long RETRY_MS = 1_000;
 
-  private final RunHost host;
+  /** What the reporter needs from its run. */
+  interface Replica extends RunLock {
+    RunInfo info();
+
+    RunHead.Requests requests();
+
+    boolean isActive();
+
+    boolean isClosed();
+
+    boolean isReplaying();
+
+    boolean isBlockedByBug();
+
+    boolean unblock(boolean retry);
+  }
+
+  private final Replica host;
   private final RunServices services;
 
   /** The bug that has last blocked this replica. */
@@ -28,13 +47,13 @@ final class BugReporter {
 
   @GuardedByRun private EngineRuntime.@Nullable Cancellable nextCheck;
 
-  BugReporter(RunHost host, RunServices services) {
+  BugReporter(Replica host, RunServices services) {
     this.host = host;
     this.services = services;
   }
 
   /** A position identifies a bug only if all branches share one journal. */
-  static boolean canReport(RunHost host, RunServices services) {
+  static boolean canReport(Replica host, RunServices services) {
     return host.info().cooperative() && services.capabilities().format() >= Format.ELEVENTH;
   }
 
@@ -58,7 +77,7 @@ final class BugReporter {
   private void check() {
     try (ShortLock _ = host.hold()) {
       StepState stored = host.requests().steps();
-      boolean isBlocked = host.blockage().isBlockedBy(BlockCause.SUSPENSION);
+      boolean isBlocked = host.isBlockedByBug();
       if (isBlocked && latest.getDecisions() != stored.getBugDecisions()) {
         var _ = host.unblock(true);
         return;

@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * state, which only the holder of the turn changes. Any thread may read it.
  */
 public final class HandlerGate {
-  /** Cleanup that sleeps this often is polling for a condition. */
-  static final int POLLING_SLEEPS = 100;
-
   private final Incarnation incarnation;
 
   /** The branch that a continuation unwinds, or is about to; null if the gate is open. */
@@ -164,7 +161,7 @@ public final class HandlerGate {
     boolean polls =
         purpose == Operation.Purpose.TIMER
             && (unwinding != null || cancellation.wasCancelled())
-            && turn.countCleanupSleep() >= POLLING_SLEEPS;
+            && turn.countCleanupSleep() >= UpdateHold.POLLING_SLEEPS;
     if (purpose != Operation.Purpose.CONDITION && !polls) {
       return false;
     }

@@ -147,7 +147,7 @@ public final class Incarnation {
     guard = new ReplayGuard(this, host.info(), services);
     ledger = new WorkLedger(new LedgerJournal(), services.reader(), host.info());
     suspension = new Suspension(host);
-    updateHold = new UpdateHold(host);
+    updateHold = new UpdateHold(host::hold, host.info().cooperative());
     waitingMessages = host.requests().signals();
     execution = host.code().newExecution(this, host);
   }
@@ -345,7 +345,7 @@ public final class Incarnation {
    * timeout.
    */
   void openSaga(Branch branch) {
-    updateHold.onCarryingOn(branch);
+    updateHold.onCarryingOn(branch.scope());
     branch.parkUntil(() -> {
       boolean allowed = host.allowsSaga();
       if (allowed) {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * apply thread takes to publish applied entries and to change the role. Only this package can take
  * the lock, and it guards the fields marked {@link GuardedByRun}.
  */
-public final class RunHost implements GuardedRun {
+public final class RunHost implements GuardedRun, BugReporter.Replica {
   private static final long RECENT_REPLAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ShortLock lock = ShortLock.outer();
@@ -182,7 +182,8 @@ public final class RunHost implements GuardedRun {
   }
 
   /** Acquires the run's lock. Closing the result releases it. */
-  ShortLock hold() {
+  @Override
+  public ShortLock hold() {
     return lock.hold();
   }
 
@@ -547,6 +548,11 @@ public final class RunHost implements GuardedRun {
     if (bugReporter != null || requests.steps().hasBug()) {
       bugReporter().onChanged();
     }
+  }
+
+  @Override
+  public boolean isBlockedByBug() {
+    return blockage.isBlockedBy(BlockCause.SUSPENSION);
   }
 
   private BugReporter bugReporter() {
@@ -917,6 +923,7 @@ public final class RunHost implements GuardedRun {
    * Whether the replica was just created or retried, and a thread is still working through its
    * journal. The time limit keeps callers from waiting for code that loops.
    */
+  @Override
   public boolean isReplaying() {
     try (ShortLock _ = lock.hold()) {
       return current != null
@@ -947,6 +954,7 @@ public final class RunHost implements GuardedRun {
    * Whether the replica is closed: the run has finished, is sleeping or was deleted, or the node
    * has stopped.
    */
+  @Override
   public boolean isClosed() {
     return closed;
   }
@@ -1111,6 +1119,7 @@ public final class RunHost implements GuardedRun {
   }
 
   /** The signal counts and cancellation status as of the last notification. */
+  @Override
   public RunHead.Requests requests() {
     return requests;
   }
@@ -1137,6 +1146,7 @@ public final class RunHost implements GuardedRun {
    *     node becomes its owner
    * @return false if the replica is not blocked, is closed, or lacks its code
    */
+  @Override
   public boolean unblock(boolean retry) {
     try (ShortLock _ = lock.hold()) {
       if (!blockage.isBlocked() || closed || code.missingCodeMessage() != null) {

@@ -18,10 +18,26 @@ import java.util.Set;
  * part of the format. The holder of the turn changes it, and any thread may read it.
  */
 public final class UpdateHold {
-  private final RunHost host;
+  /** Cleanup that sleeps this often is polling for a condition. */
+  static final int POLLING_SLEEPS = 100;
+
+  /** What the hold needs from a branch. */
+  public interface Code {
+    /** Whether the code is shielded or cancelled. */
+    boolean isCleanup();
+
+    /** Whether this code carries on after the other's compensation. */
+    boolean continues(Code other);
+
+    /** Wakes the branches that may take an update. */
+    void wakeDispatchers();
+  }
+
+  private final RunLock host;
+  private final boolean isCooperative;
 
   /** The branches that have compensated, or are about to end the run, and have not carried on. */
-  @GuardedByRun private Set<Branch> unwinding = Set.of();
+  @GuardedByRun private Set<Code> unwinding = Set.of();
 
   @GuardedByRun private int decidedJoins;
 
@@ -34,7 +50,8 @@ public final class UpdateHold {
   private volatile boolean isNeeded;
   private volatile boolean isActive;
 
-  UpdateHold(RunHost host) {
+  UpdateHold(RunLock host, boolean isCooperative) {
+    this.isCooperative = isCooperative;
     this.host = host;
   }
 
@@ -43,8 +60,8 @@ public final class UpdateHold {
   }
 
   /** Holds updates until this branch carries on or ends. */
-  public void begin(Branch branch) {
-    if (host.info().cooperative()) {
+  public void begin(Code branch) {
+    if (isCooperative) {
       try (ShortLock _ = host.hold()) {
         unwinding = unwinding.isEmpty() ? new HashSet<>() : unwinding;
         unwinding.add(branch);
@@ -54,7 +71,7 @@ public final class UpdateHold {
   }
 
   /** Returns whether the ending branch has compensated, so that its parent continues the hold. */
-  public boolean onBranchEnded(Branch branch) {
+  public boolean onBranchEnded(Code branch) {
     try (ShortLock _ = host.hold()) {
       boolean wasUnwinding = !unwinding.isEmpty() && unwinding.remove(branch);
       onChanged(branch);
@@ -63,14 +80,11 @@ public final class UpdateHold {
   }
 
   /** Called when a branch waits or opens a saga. */
-  void onCarryingOn(Branch branch) {
-    if (isNeeded && !isCleanup(branch)) {
-      BranchScope scope = branch.scope();
+  void onCarryingOn(Code branch) {
+    if (isNeeded && !branch.isCleanup()) {
       try (ShortLock _ = host.hold()) {
         if (!unwinding.isEmpty()) {
-          unwinding.removeIf(each ->
-              scope.isWithin(each.scope())
-                  && scope.belongsToHandler() == each.scope().belongsToHandler());
+          unwinding.removeIf(branch::continues);
         }
         onChanged(branch);
       }
@@ -78,7 +92,7 @@ public final class UpdateHold {
   }
 
   /** Called when a join cancels its open branches, and again when they have ended. */
-  public void setJoinDecided(Branch parent, boolean isDecided) {
+  public void setJoinDecided(Code parent, boolean isDecided) {
     try (ShortLock _ = host.hold()) {
       decidedJoins += isDecided ? 1 : -1;
       onChanged(parent);
@@ -86,11 +100,11 @@ public final class UpdateHold {
   }
 
   /** Called before a wait. If it returns true, {@link #endMessageWait} must follow. */
-  public boolean beginWait(Branch branch, Operation.Purpose purpose) {
+  public boolean beginWait(Code branch, Operation.Purpose purpose) {
     if (purpose == Operation.Purpose.RETRY) {
       return false;
     }
-    if (!isCleanup(branch)) {
+    if (!branch.isCleanup()) {
       onCarryingOn(branch);
       return false;
     }
@@ -98,7 +112,7 @@ public final class UpdateHold {
     try (ShortLock _ = host.hold()) {
       boolean awaitsMessage =
           purpose == Operation.Purpose.TIMER
-              ? isNeeded && ++sleeps >= HandlerGate.POLLING_SLEEPS
+              ? isNeeded && ++sleeps >= POLLING_SLEEPS
               : purpose != Operation.Purpose.CHILD;
       if (awaitsMessage) {
         messageWaits++;
@@ -108,27 +122,22 @@ public final class UpdateHold {
     }
   }
 
-  public void endMessageWait(Branch branch) {
+  public void endMessageWait(Code branch) {
     try (ShortLock _ = host.hold()) {
       messageWaits--;
       onChanged(branch);
     }
   }
 
-  private static boolean isCleanup(Branch branch) {
-    return branch.cancellation().isShielded() || branch.cancellation().wasCancelled();
-  }
-
   /** Requires the lock. */
-  private void onChanged(Branch caller) {
+  private void onChanged(Code caller) {
     boolean wasActive = isActive;
     isNeeded = !unwinding.isEmpty() || decidedJoins > 0;
     isActive = isNeeded && messageWaits == 0;
     sleeps = isNeeded ? sleeps : 0;
 
-    BranchTurn turn = caller.turn();
-    if (wasActive && !isActive && turn != null) {
-      turn.turns().eventOrder().wakeDispatchers();
+    if (wasActive && !isActive) {
+      caller.wakeDispatchers();
     }
   }
 }

@@ -80,8 +80,8 @@ final class CallRules {
         && !isService
         && (isAtomic || MUTATORS.matcher(call.name()).matches() || isStateful(call))) {
       visit.report(Rule.STATIC_STATE, call.shown() + " on " + holder, line);
-    } else if (sharedAgentPart(call) instanceof String part) {
-      visit.report(Rule.STATIC_STATE, call.shown() + " with " + Advice.INJECTED + part, line);
+    } else if (sharedAgentPart(call) != null) {
+      visit.report(Rule.STATIC_STATE, call.shown() + " with " + Advice.INJECTED + sharedAgentPart(call), line);
     } else if (isParallel(call)) {
       visit.report(Rule.THREAD, call.shown() + " in parallel", line);
     } else if (call.isOf("javax/crypto/Cipher", "init") && isRandomEncryption(call)) {
@@ -102,7 +102,8 @@ final class CallRules {
       return null;
     }
     List<Value> operands = new ArrayList<>(call.arguments());
-    if (call.receiver() instanceof Value receiver) {
+    Value receiver = call.receiver();
+    if (receiver != null) {
       operands.add(receiver);
     }
     for (Value operand : operands) {

@@ -77,9 +77,12 @@ final class ContinueArguments {
     List<ClassDesc> parameters = MethodTypeDesc.ofDescriptor(entry.descriptor()).parameterList();
     List<LintMessage> found = new ArrayList<>();
     for (int i = 0; i < reader.flow.code.size(); i++) {
-      if (reader.flow.code.get(i) instanceof InvokeInstruction call
-          && isContinuation(call.owner().asInternalName(), call.name().stringValue())
-          && reader.mismatch(call, i, parameters) instanceof String problem) {
+      String problem =
+          reader.flow.code.get(i) instanceof InvokeInstruction call
+                  && isContinuation(call.owner().asInternalName(), call.name().stringValue())
+              ? reader.mismatch(call, i, parameters)
+              : null;
+      if (problem != null) {
         String owner = ClassIndex.name(method.owner());
         found.add(
             new LintMessage(
@@ -154,7 +157,7 @@ final class ContinueArguments {
     if (types.getLast().equals(OPTIONS) || declared == 2 && !types.getLast().equals(NULL)) {
       types.removeLast();
     }
-    return types;
+    return List.copyOf(types);
   }
 
   private @Nullable Instruction previous() {

@@ -201,7 +201,8 @@ public final class Scan {
     List<Finding> enforced = scan.sorted();
     List<LintMessage> misuses = new ArrayList<>(scan.catches.found());
     misuses.addAll(scan.calledEffects.unlimited());
-    if (shape.entry() instanceof WorkflowShape.Method entry) {
+    WorkflowShape.Method entry = shape.entry();
+    if (entry != null) {
       scan.continuing
           .values()
           .forEach(each -> misuses.addAll(ContinueArguments.in(index, each, entry)));
