@@ -19,7 +19,6 @@ public final class CheckoutService implements AutoCloseable {
             .peers(peers)
             .dataDir(data)
             .owners(Owners.EVERY_NODE)
-            .avoidSlowNodes(true)
             .retention(Duration.ofDays(30))
             .register(Checkout.class, payments)
             .start();
