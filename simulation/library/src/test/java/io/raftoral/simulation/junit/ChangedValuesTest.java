@@ -291,4 +291,68 @@ class ChangedValuesTest {
     signal("next");
     assertThat(cluster.client().handle("w", String.class).result()).isEqualTo("EUUSASIA");
   }
+
+  @Test
+  void anAppendedConstantCanBeRolledBack() {
+    start(LongerTour.class);
+    signal("next");
+    cluster.deploy(Tour.class, calls);
+    signal("next");
+    assertThat(cluster.client().handle("w", String.class).result()).isEqualTo("EUUS");
+  }
+
+  @DistributedWorkflow(name = "shop")
+  public static class Survey {
+    enum Region {
+      EU,
+      US
+    }
+
+    public Survey(List<String> calls) {}
+
+    public String run() {
+      return count() + Workflow.receive("next", String.class);
+    }
+
+    @SideEffect(timeout = "10s")
+    int count() {
+      return regions();
+    }
+
+    private static int regions() {
+      return Region.values().length;
+    }
+  }
+
+  @DistributedWorkflow(name = "shop")
+  public static class WiderSurvey {
+    enum Region {
+      ASIA,
+      EU,
+      US
+    }
+
+    public WiderSurvey(List<String> calls) {}
+
+    public String run() {
+      return count() + Workflow.receive("next", String.class);
+    }
+
+    @SideEffect(timeout = "10s")
+    int count() {
+      return regions();
+    }
+
+    private static int regions() {
+      return Region.values().length;
+    }
+  }
+
+  @Test
+  void anEnumThatOnlySideEffectsUseMayBeReordered() {
+    start(Survey.class);
+    cluster.deploy(WiderSurvey.class, calls);
+    signal("next");
+    assertThat(cluster.client().handle("w", String.class).result()).isEqualTo("2");
+  }
 }

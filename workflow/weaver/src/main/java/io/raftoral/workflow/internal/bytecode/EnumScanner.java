@@ -19,7 +19,7 @@ import java.util.TreeSet;
 /**
  * Finds the enums over whose constants a workflow may loop in declaration order: those whose {@code
  * values()} it calls, and those that it names in a method that uses an {@code EnumSet} or {@code
- * EnumMap}. It covers the same methods as {@link MarkerScanner}.
+ * EnumMap}. It covers the same methods as {@link MarkerScanner}, except side effects.
  */
 public final class EnumScanner {
   private static final Set<String> COLLECTIONS = Set.of("java/util/EnumSet", "java/util/EnumMap");
@@ -45,7 +45,7 @@ public final class EnumScanner {
 
   private static Map<String, List<String>> scan(Class<?> type) {
     Set<String> candidates = new TreeSet<>();
-    MarkerScanner.visitCode(type, (_, instructions) -> addCandidates(instructions, candidates));
+    MarkerScanner.visitReplayedCode(type, instructions -> addCandidates(instructions, candidates));
     candidates.removeIf(name -> name.startsWith("java/") || name.startsWith("io/raftoral/workflow/"));
     Map<String, List<String>> orders = new TreeMap<>();
     for (String name : candidates) {

@@ -120,6 +120,13 @@ public final class MarkerScanner {
                     instructions(method)));
   }
 
+  /** Visits the instructions of each method that a workflow executes outside its side effects. */
+  static void visitReplayedCode(Class<?> type, Consumer<List<Instruction>> visitor) {
+    MarkerScanner scanner = new MarkerScanner(type);
+    scanner.skipsSideEffects = true;
+    scanner.scan(type, method -> visitor.accept(instructions(method)));
+  }
+
   /**
    * Whether the scan reads all code that a workflow class can execute outside its side effects. It
    * does not if that code calls a library or an abstract method.
@@ -292,7 +299,7 @@ public final class MarkerScanner {
             // Lambda bodies are reached through the methods that create them.
             model.methods().stream()
                 .filter(method -> !method.methodName().stringValue().startsWith("lambda$"))
-                .filter(method -> !skipsSideEffects || !method.flags().has(AccessFlag.PRIVATE))
+                .filter(method -> !skipsSideEffects || mayBeEntered(method))
                 .forEach(method ->
                     visitMethod(
                         name,
@@ -322,6 +329,13 @@ public final class MarkerScanner {
       }
     }
     supertypes(model).forEach(parent -> visitMethod(parent, name, descriptor));
+  }
+
+  /** Other methods are reached only through the code of their own class. */
+  private static boolean mayBeEntered(MethodModel method) {
+    return !method.flags().has(AccessFlag.PRIVATE)
+        || Annotated.find(method, "Signal") != null
+        || Annotated.find(method, "Update") != null;
   }
 
   /** Weaving at build time moves the body to a method with another descriptor. */

@@ -14,6 +14,8 @@ import io.raftoral.workflow.internal.engine.cluster.Deployments;
 import io.raftoral.workflow.internal.engine.state.model.RunInfo;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import io.raftoral.workflow.internal.wire.TypeVersion;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -95,17 +97,23 @@ final class ChangedValues {
       return notes;
     }
     EntryNotes.Builder more = notes.toBuilder();
-    declared.forEach((name, value) -> more.addConstants(constant(name, value)));
+    declared.forEach((name, value) -> more.addConstants(constant(name, value.prints())));
     enums.forEach((name, order) ->
-        more.addConstants(
-            constant(name, ArgumentFingerprints.ofValue(0, String.join(",", order)))
-                .setEnumSize(order.size())));
+        more.addConstants(constant(name, hashEach(order)).setEnumSize(order.size())));
     onEntry();
     return more.build();
   }
 
-  private static CodeConstant.Builder constant(String name, ArgumentFingerprints value) {
-    return CodeConstant.newBuilder().setName(name).setPrints(ByteString.copyFrom(value.prints()));
+  private static CodeConstant.Builder constant(String name, byte[] prints) {
+    return CodeConstant.newBuilder().setName(name).setPrints(ByteString.copyFrom(prints));
+  }
+
+  private static byte[] hashEach(List<String> constants) {
+    ByteBuffer hashes = ByteBuffer.allocate(Short.BYTES * constants.size());
+    for (String name : constants) {
+      hashes.putShort((short) (name.hashCode() ^ (name.hashCode() >>> Short.SIZE)));
+    }
+    return hashes.array();
   }
 
   private void onEntry() {
@@ -124,9 +132,10 @@ final class ChangedValues {
       if (recorded.getEnumSize() == 0) {
         compare(name, "the initial value of " + name, declared.get(name), prints, entryMs);
       } else if (enums().get(name) instanceof List<String> order) {
-        // Constants that were added at the end move no other.
-        List<String> known = order.subList(0, Math.min(order.size(), recorded.getEnumSize()));
-        if (ArgumentFingerprints.ofValue(0, String.join(",", known)).differsFrom(prints)) {
+        // Constants that only one build has at the end move no other.
+        byte[] own = hashEach(order);
+        int shared = Math.min(own.length, prints.length);
+        if (!Arrays.equals(own, 0, shared, prints, 0, shared)) {
           changes.put(name, new Change("the order of enum " + name, entryMs, true));
         }
       }
