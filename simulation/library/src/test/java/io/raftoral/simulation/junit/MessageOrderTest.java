@@ -348,6 +348,33 @@ class MessageOrderTest {
     }
   }
 
+  @Test
+  void anUpdateWaitsWhileOnlyTheChildOfASagaCompensates() {
+    var child = seat("cancelled");
+    var parent =
+        type(
+            "parent",
+            (context, _) -> {
+              context.<String, String>onUpdate(
+                  "confirm", String.class, String.class, _ -> {}, _ -> "confirmed");
+              return context.saga(_ -> {
+                var _ = context.startChild(child, "c", "");
+                sleep(context, 10);
+                throw new IllegalStateException("expired");
+              });
+            });
+    try (VirtualCluster cluster = VirtualCluster.of(3).register(parent, child).open()) {
+      var run = cluster.start(parent, "w", "");
+      cluster.advance(ofSeconds(11));
+
+      assertThatThrownBy(() -> run.update("confirm", String.class, ""))
+          .isInstanceOfSatisfying(
+              RefusedException.class,
+              refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED));
+      assertThat(calls).containsExactly("release");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aValidatorSeesTheResultOfARaceWhoseLoserIsSlow(boolean endsAtOnce) {

@@ -219,6 +219,8 @@ public final class BranchSagas {
       boolean hasCompensations = !compensations.isEmpty();
       if (hasCompensations) {
         onCleanup();
+      }
+      if (hasCompensations || !own.children.isEmpty()) {
         branch.incarnation().updateHold().begin(branch.scope());
       }
       if (!hasCompensations && own.children.isEmpty()
