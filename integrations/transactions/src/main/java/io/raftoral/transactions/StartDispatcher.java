@@ -104,6 +104,10 @@ public final class StartDispatcher implements AutoCloseable {
     SendResult(StartTable.Row row, long run, @Nullable String problem) {
       this(row, run, problem, false, false);
     }
+
+    boolean isRetried() {
+      return problem != null && !permanent;
+    }
   }
 
   StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
@@ -314,18 +318,25 @@ public final class StartDispatcher implements AutoCloseable {
   /** Stops at a row that will be retried. Only a start passes the signals that wait for it. */
   private List<SendResult> sendInOrder(List<StartTable.Row> rows, FutureTask<Long> firstLostRun) {
     List<SendResult> results = new ArrayList<>();
-    boolean awaitsStart = false;
-    for (StartTable.Row row : rows) {
-      if (awaitsStart && row.isSignal()) {
-        continue;
-      }
+    List<StartTable.Row> unsent = new ArrayList<>(rows);
+    while (!unsent.isEmpty() && (results.isEmpty() || !results.getLast().isRetried())) {
+      StartTable.Row row = unsent.removeFirst();
       SendResult result = send(row, firstLostRun);
-      results.add(result);
-      boolean isRetried = result.problem() != null && !result.permanent();
-      if (awaitsStart || isRetried && !(row.isSignal() && result.isUnknown())) {
-        break;
+      StartTable.Row start =
+          row.isSignal() && result.isUnknown()
+              ? unsent.stream().filter(each -> !each.isSignal()).findFirst().orElse(null)
+              : null;
+      if (start == null) {
+        results.add(result);
+      } else {
+        unsent.remove(start);
+        results.add(send(start, firstLostRun));
+        if (results.getLast().isRetried()) {
+          // However old the signal is, it waits as long as its start does.
+          results.add(new SendResult(row, 0, result.problem()));
+        }
+        unsent.addFirst(row);
       }
-      awaitsStart = isRetried;
     }
     return results;
   }

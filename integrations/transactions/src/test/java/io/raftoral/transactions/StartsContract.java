@@ -695,6 +695,27 @@ abstract class StartsContract {
     assertThat(dispatchAndCollect(id)).isEqualTo("[1, 2]");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOldSignalDoesNotFailWhileItsStartIsPending(boolean isStartPostponed) {
+    String id = "outage-" + isStartPostponed;
+    commit(() -> transactions.signal(id, "number", "1"));
+    commit(() -> transactions.signal(id, "number", "2"));
+    enqueue(id, List.of(isStartPostponed ? signal(0).withQueue(id) : signal(0)));
+    database.execute("UPDATE raftoral_signals SET created_ms = created_ms - 3600000");
+    if (isStartPostponed) {
+      try (StartDispatcher _ = transactions.dispatch(client)) {
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
+      }
+      assertThat(transactions.failedStarts()).isEmpty();
+      client.queues().declare(id, QueueLimits.atMost(1));
+      database.execute("UPDATE raftoral_signals SET due_ms = 1");
+    }
+    assertThat(dispatchAndCollect(id)).isEqualTo("[0, 1, 2]");
+  }
+
   @Test
   void aRequestAfterTheCommitFindsTheWorkflowOnEveryInstance() {
     Transactions otherInstance = Transactions.of(source());
