@@ -8,10 +8,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.databind.JavaType;
 
 /**
  * Refuses JSON from another program that would be decoded without an error, but not as its sender
@@ -21,20 +23,20 @@ public final class IncomingJson {
   /** What the values of a type may contain. Bounded by the number of declared types. */
   private static final Map<Type, Contents> CONTENTS = new ConcurrentHashMap<>();
 
-  private record Contents(boolean hasBeans, boolean hasSetterlessProperties) {}
+  private record Contents(boolean hasBeansOrTimes, boolean hasSetterlessProperties) {}
 
   private IncomingJson() {}
 
   /**
    * Checks an input, a message or an argument. JSON that cannot be decoded is left to the decoder.
    *
-   * @throws PayloadException if a property is misspelled, contradicts a computed field, or would be
-   *     truncated
+   * @throws PayloadException if a property is misspelled, contradicts a computed field, would be
+   *     truncated, or is a time in another unit
    */
   public static void check(String what, Type type, byte[] json) {
     try {
       Contents contents = CONTENTS.computeIfAbsent(type, IncomingJson::contentsOf);
-      if (!contents.hasBeans) {
+      if (!contents.hasBeansOrTimes) {
         return;
       }
       Object tree = JsonTrees.parse(json);
@@ -71,12 +73,12 @@ public final class IncomingJson {
   }
 
   private static Contents contentsOf(Type type) {
+    Set<JavaType> types = BeanProperties.typesIn(List.of(type));
     List<BeanProperties> beans =
-        BeanProperties.typesIn(List.of(type)).stream()
-            .map(each -> BeanProperties.of(each.getRawClass()))
-            .toList();
+        types.stream().map(each -> BeanProperties.of(each.getRawClass())).toList();
     return new Contents(
-        beans.stream().anyMatch(each -> !each.types().isEmpty()),
+        beans.stream().anyMatch(each -> !each.types().isEmpty())
+            || types.stream().anyMatch(NumericTimes::appliesTo),
         beans.stream().anyMatch(each -> !each.setterless().isEmpty()));
   }
 

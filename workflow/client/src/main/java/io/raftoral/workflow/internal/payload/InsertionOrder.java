@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -26,14 +27,17 @@ import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JacksonModule;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.BeanPropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.jdk.MapSerializer;
 import tools.jackson.databind.type.CollectionType;
@@ -54,6 +58,14 @@ final class InsertionOrder {
     return new SimpleModule("raftoral-insertion-order")
         .setSerializerModifier(new Writers())
         .setDeserializerModifier(new Readers());
+  }
+
+  /**
+   * For requests, which an older node or run may read. It would drop a property that has no setter
+   * and no field of its name, unless its JSON is sorted.
+   */
+  static JacksonModule forOlderReaders() {
+    return new SimpleModule("raftoral-older-readers").setSerializerModifier(new SortedGetters());
   }
 
   static boolean isEnabled(DatabindContext context) {
@@ -78,17 +90,66 @@ final class InsertionOrder {
     }
   }
 
+  private static final class SortedGetters extends ValueSerializerModifier {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+        SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> usual) {
+      BeanFields fields = BeanFields.of(bean.getType());
+      Set<String> names = new HashSet<>();
+      for (BeanPropertyDefinition property : fields.written()) {
+        if (!property.hasField()
+            && !fields.candidatesFor(property).isEmpty()
+            && !BeanProperties.of(bean.getBeanClass()).types().containsKey(property.getName())) {
+          names.add(property.getName());
+        }
+      }
+      usual.replaceAll(each ->
+          each.getClass() == BeanPropertyWriter.class && names.contains(each.getName())
+              ? new SortedGetter(each, each.getFullName())
+              : each);
+      return usual;
+    }
+  }
+
+  private static final class SortedGetter extends BeanPropertyWriter {
+    SortedGetter(BeanPropertyWriter usual, PropertyName name) {
+      super(usual, name);
+    }
+
+    @Override
+    protected BeanPropertyWriter _new(PropertyName name) {
+      return new SortedGetter(this, name);
+    }
+
+    @Override
+    public void serializeAsProperty(
+        Object bean, JsonGenerator generator, SerializationContext context) throws Exception {
+      boolean wasEnabled = isEnabled(context);
+      context.setAttribute(ENABLED, false);
+      try {
+        super.serializeAsProperty(bean, generator, context);
+      } finally {
+        context.setAttribute(ENABLED, wasEnabled);
+      }
+    }
+  }
+
   private static final class MapWriter extends Elements.Prepared {
     private final MapSerializer entries;
 
     MapWriter(MapSerializer entries) {
-      super(entries, (map, _) -> inOwnOrder((Map<?, ?>) map));
+      super(entries, (map, context) -> inOwnOrder((Map<?, ?>) map, context));
       this.entries = entries;
     }
 
     /** Jackson sorts every map except a {@code SortedMap}. */
-    private static Map<?, ?> inOwnOrder(Map<?, ?> map) {
-      if (map.size() < 2 || map instanceof SortedMap || !isDefinedFor(map.entrySet())) {
+    private static Map<?, ?> inOwnOrder(Map<?, ?> map, SerializationContext context) {
+      if (map.size() < 2
+          || map instanceof SortedMap
+          || !isDefinedFor(map.entrySet())
+          || Boolean.FALSE.equals(context.getAttribute(ENABLED))) {
         return map;
       }
       IdentityHashMap<@Nullable Object, Integer> ranks = new IdentityHashMap<>();
@@ -123,7 +184,7 @@ final class InsertionOrder {
         Object map, JsonGenerator generator, SerializationContext context, TypeSerializer types) {
       WritableTypeId id =
           types.writeTypePrefix(generator, context, types.typeId(map, JsonToken.START_OBJECT));
-      entries.serializeWithoutTypeInfo(inOwnOrder((Map<?, ?>) map), generator, context);
+      entries.serializeWithoutTypeInfo(inOwnOrder((Map<?, ?>) map, context), generator, context);
       types.writeTypeSuffix(generator, context, id);
     }
   }

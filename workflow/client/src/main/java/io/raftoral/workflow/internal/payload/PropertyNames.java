@@ -96,6 +96,8 @@ final class PropertyNames {
         blank &= visit(type.getContentType(), element);
       }
       return blank;
+    } else if (NumericTimes.appliesTo(type)) {
+      NumericTimes.check(what, type, json);
     } else if (object != null) {
       JavaType concrete = resolveSubtype(type, object);
       if (concrete != null) {

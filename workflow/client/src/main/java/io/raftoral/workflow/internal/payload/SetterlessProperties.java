@@ -210,6 +210,22 @@ final class SetterlessProperties extends DelegatingDeserializer {
     }
   }
 
+  /** A getter's copy, such as that of {@code Map.copyOf}, need not have the sender's order. */
+  private static boolean returnsInAnyOrder(
+      Object bean, BeanPropertyDefinition property, String json, DeserializationContext context) {
+    if (!InsertionOrder.isEnabled(context)) {
+      return returns(bean, property, json, context);
+    }
+    try {
+      property.getAccessor().fixAccess(false);
+      Object value = property.getAccessor().getValue(bean);
+      return new TypedValue(Payloads.of(Codec.FORMAT_11), Object.class, value)
+          .isSameAs(Payloads.bytes(Mappers.orderedText(value)), Payloads.bytes(json));
+    } catch (RuntimeException needsItsField) {
+      return false;
+    }
+  }
+
   private void restore(
       Object bean, Supplier<Object> constructor, BeanPropertyDefinition property, String json, DeserializationContext context) {
     for (AnnotatedField field : fields.candidatesFor(property)) {
@@ -239,7 +255,7 @@ final class SetterlessProperties extends DelegatingDeserializer {
       Object initial = field.getAnnotated().trySetAccessible() ? field.getValue(bean) : value;
       boolean overrides = ComputedFields.overrides(value, initial, hasConstructorArguments());
       Runnable undo = store(bean, property, field, value, context);
-      if (isCertain || returns(bean, property, json, context)) {
+      if (isCertain || returnsInAnyOrder(bean, property, json, context)) {
         if (overrides && Modifier.isFinal(field.getModifiers())) {
           ComputedFields.onOverride(field, initial, hasConstructorArguments(), constructor, context);
         }

@@ -148,6 +148,36 @@ class InsertionOrderTest {
     assertThat(Payloads.text(RUNS.encode("it", Annotated.class, new Annotated(items)))).contains("@class");
   }
 
+  record Cart(Bean bean, Set<String> tags) {}
+
+  @Test
+  void olderRunsReadARequestWhoseGetterHasNoFieldOfItsName() {
+    Cart cart = new Cart(new Bean(), new LinkedHashSet<>(List.of("z", "a")));
+    cart.bean.entries.put("z", 1);
+    cart.bean.entries.put("a", 2);
+    byte[] json = Payloads.ofRequests().rejectingLoss().encode("it", Cart.class, cart);
+
+    assertThat(Payloads.text(json)).contains("\"tags\":[\"z\",\"a\"]");
+    for (int format = 6; format <= Format.NEWEST; format++) {
+      Cart read = (Cart) Objects.requireNonNull(Payloads.of(format).decode("it", Cart.class, json));
+      assertThat(read.bean.getPrices()).isEqualTo(cart.bean.entries);
+    }
+  }
+
+  static final class Copying {
+    private final Set<String> names = new HashSet<>();
+
+    public Set<String> getTags() {
+      return Set.copyOf(names);
+    }
+  }
+
+  @Test
+  void aGetterThatCopiesItsFieldIsReadInAnyOrder() {
+    Object read = RUNS.decode("it", Copying.class, Payloads.bytes("{\"tags\":[\"z\",\"a\"]}"));
+    assertThat(((Copying) Objects.requireNonNull(read)).getTags()).containsOnly("a", "z");
+  }
+
   @Test
   void emptyCollectionsOfEnumsCanStillBeCopied() {
     Days days = (Days) copy(RUNS, Days.class, new Days(Set.of(), Map.of()));
