@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
@@ -11,6 +12,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.internal.base.OldRules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,12 +40,16 @@ class WorkerResultsTest {
   private final String address = "127.0.0.1:" + FreePorts.next();
 
   private RaftoralNode node(Path directory, Class<?> result) {
+    return node(directory, result, 3);
+  }
+
+  private RaftoralNode node(Path directory, Class<?> result, int edition) {
     TaskType<Long, ?> charge = TaskType.of("charge", Long.class, result).withTimeout(Duration.ofDays(1));
     return Raftoral.node("n1")
         .listen(address)
         .peers("n1=" + address)
         .dataDir(directory)
-        .register(WorkflowType.of("payment", 1, String.class, String.class, (context, _) -> String.valueOf(context.task(charge, ID).call())))
+        .register(WorkflowType.of("payment", 1, String.class, String.class, (context, _) -> String.valueOf(context.task(charge, ID).call())).withOldRules(OldRules.ofEdition(edition)))
         .start();
   }
 
@@ -72,6 +78,16 @@ class WorkerResultsTest {
     try (RaftoralNode node = node(directory, LaterReceipt.class)) {
       assertThat(resultOf(node.client(), "constant")).contains("id=1, status=PENDING");
       assertThat(resultOf(node.client(), "misspelled")).contains("id=2, status=PAID");
+    }
+  }
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Pdf(int pageCount, String url) {}
+
+  @Test
+  void aMisreadResultAlsoBlocksAStoredEdition1Run(@TempDir Path directory) {
+    try (RaftoralNode node = node(directory, Pdf.class, 1)) {
+      assertBlocks(node.client(), "old", "{'page_count':3,'url':'u'}", "declares \"pageCount\"");
     }
   }
 

@@ -259,7 +259,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     if (mismatch != null) {
       // An unreadable result blocks the run anyway, and only until a deployment can read it.
       if (attempt.codec.canRead(mismatch.result())) {
-        attempt.reportUnrecordedState(RunWarning.CODE, mismatch.reason());
+        attempt.blockAtOutcome(RunWarning.CODE, mismatch.reason());
       }
       return mismatch.result();
     }

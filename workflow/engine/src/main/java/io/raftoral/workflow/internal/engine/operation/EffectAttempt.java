@@ -512,16 +512,21 @@ final class EffectAttempt<T extends @Nullable Object> implements ExecutableAttem
   /** Reports state that the effect has produced and that its outcome lacks. */
   void reportUnrecordedState(String kind, String problem) {
     if (context.has(RecordedRule.UNRECORDED_STATE_BLOCKS)) {
-      branch
-          .journal()
-          .annotateNext(
-              EntryNotes.newBuilder()
-                  .addWarnings(WarningCodec.encode(new RunWarning(kind, problem, 1)))
-                  .setBlocks(true)
-                  .build());
+      blockAtOutcome(kind, problem);
     } else {
       context.warn(kind, problem);
     }
+  }
+
+  /** Makes the next outcome wait for an operator. Runs of every edition obey this note. */
+  void blockAtOutcome(String kind, String problem) {
+    branch
+        .journal()
+        .annotateNext(
+            EntryNotes.newBuilder()
+                .addWarnings(WarningCodec.encode(new RunWarning(kind, problem, 1)))
+                .setBlocks(true)
+                .build());
   }
 
   private Outcome execute() {
