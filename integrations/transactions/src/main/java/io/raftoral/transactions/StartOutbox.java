@@ -55,7 +55,8 @@ final class StartOutbox {
   /** Returns the time, which is virtual while a dispatcher serves a simulated cluster. */
   long nowMs() {
     for (RequestRouter router : routers) {
-      if (router.simulation() instanceof SimulationHost simulation) {
+      SimulationHost simulation = router.simulation();
+      if (simulation != null) {
         return simulation.nowMs();
       }
     }

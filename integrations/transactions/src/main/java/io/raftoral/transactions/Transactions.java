@@ -268,9 +268,8 @@ public final class Transactions extends WorkflowStarts {
     if (effect.progress() instanceof CommitGuard guard && guard.isReadOnly()) {
       throw new IllegalStateException(name + CommitGuard.READ_WITH_COMMIT);
     }
-    if (!envelopes.areSecret()
-        && effect.progress() instanceof CommitGuard guard
-        && guard.valueCodec() instanceof ValueCodec ofNode) {
+    ValueCodec ofNode = effect.progress() instanceof CommitGuard guard ? guard.valueCodec() : null;
+    if (!envelopes.areSecret() && ofNode != null) {
       // A node resumes its runs before dispatch(…) can refuse this instance.
       return withValueCodec(ofNode).step(effect, type, body);
     }

@@ -64,7 +64,8 @@ public final class RaftoralTransactionsAutoConfiguration {
                 SpringTransactionScope.target(database),
                 new SpringTransactionScope(manager, database))
             .withIsolation(properties.isolation().value());
-    if (node.getIfAvailable() instanceof RaftoralProperties settings) {
+    RaftoralProperties settings = node.getIfAvailable();
+    if (settings != null) {
       plain = plain.withMaxPayloadBytes(Math.toIntExact(settings.limits().payload().toBytes()));
     }
     // Set the cluster name now: the application may write workflow starts to the outbox before the

@@ -26,7 +26,8 @@ final class ConcurrentClients {
 
   /** Delays a client's next request, so that seeds differ in how the requests interleave. */
   static void think() {
-    if (isCurrentThread() && SimRuntime.ofEffect() instanceof SimRuntime process) {
+    SimRuntime process = isCurrentThread() ? SimRuntime.ofEffect() : null;
+    if (process != null) {
       SimRandom random = THINK_TIMES.get();
       try {
         process.sleep(random.between(1, random.pick(100_000, 2_000_000, 20_000_000)));

@@ -10,6 +10,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +29,7 @@ class AllSettledTest {
           .map(each ->
               each.input()
                   + ": "
-                  + (each.failure() instanceof Exception e ? e.getMessage() : each.result()))
+                  + Optional.ofNullable(each.failure()).map(Exception::getMessage).orElse("" + each.result()))
           .toList();
     }
 

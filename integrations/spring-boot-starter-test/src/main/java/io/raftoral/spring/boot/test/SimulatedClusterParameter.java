@@ -103,8 +103,11 @@ final class SimulatedClusterParameter
     }
     builder.attach(cluster -> SimulatedApplication.connect(beans, List.of(types), cluster));
     beans.getBeanProvider(PayloadStore.class).ifAvailable(builder::payloadStore);
-    if (TestNodeCustomizer.clientOfTestNode(beans) instanceof ProtocolClient client
-        && client.envelopes().codec() instanceof ValueCodec codec) {
+    ValueCodec codec =
+        TestNodeCustomizer.clientOfTestNode(beans) instanceof ProtocolClient client
+            ? client.envelopes().codec()
+            : null;
+    if (codec != null) {
       builder.valueCodec(codec);
     }
     if (beans.getBeanNamesForType(DataSource.class).length > 0) {

@@ -38,8 +38,11 @@ public record AnnotatedSchedule(
     types.forEach(type -> newest.merge(type.name(), type, (a, b) -> a.version() > b.version() ? a : b));
     Map<String, AnnotatedSchedule> byId = new TreeMap<>();
     for (WorkflowType<?, ?> type : newest.values()) {
-      if (type.code() instanceof CodeFingerprint.Written code
-          && code.type().getAnnotation(WorkflowSchedule.class) instanceof WorkflowSchedule found) {
+      WorkflowSchedule found =
+          type.code() instanceof CodeFingerprint.Written code
+              ? code.type().getAnnotation(WorkflowSchedule.class)
+              : null;
+      if (found != null) {
         try {
           AnnotatedSchedule schedule = read(type, found);
           if (byId.put(schedule.id, schedule) != null) {

@@ -442,9 +442,10 @@ public final class Runs {
       case Applied.ChangeAccepted(String type) ->
           hosts.values().stream()
               .filter(host -> host.info().type().equals(type))
-              .filter(host ->
-                  liveView(host).problem() instanceof RunProblem problem
-                      && problem.kind() == RunProblem.Kind.DIVERGED)
+              .filter(host -> {
+                RunProblem problem = liveView(host).problem();
+                return problem != null && problem.kind() == RunProblem.Kind.DIVERGED;
+              })
               .forEach(host -> {
                 var _ = host.unblock(true);
               });

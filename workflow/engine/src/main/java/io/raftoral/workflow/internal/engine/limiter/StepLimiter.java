@@ -97,7 +97,8 @@ public final class StepLimiter {
     /** Releases the permit or withdraws the request, once. The caller holds no run's lock. */
     public void release(Signal signal) {
       List<Permit> next;
-      try (ShortLock _ = lock.hold()) {
+      lock.lock();
+      try {
         if (granted) {
           if (signal == Signal.FINISHED) {
             step.limit.onFinished(grantedMs, nowMs());
@@ -113,6 +114,8 @@ public final class StepLimiter {
         if (step.running == 0) {
           steps.remove(step.name);
         }
+      } finally {
+        lock.unlock();
       }
       next.forEach(permit -> permit.wake.run());
     }
@@ -124,7 +127,8 @@ public final class StepLimiter {
    * @param wake called if the permit is granted later
    */
   public Permit request(String name, Runnable wake) {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       Step step = steps.computeIfAbsent(name, _ -> new Step(name, nowMs()));
       Permit permit = new Permit(step, wake);
       if (step.waiting.isEmpty() && hasCapacity(step)) {
@@ -139,12 +143,15 @@ public final class StepLimiter {
         runtime.schedule(INTERVAL_MS, () -> adjust(step));
       }
       return permit;
+    } finally {
+      lock.unlock();
     }
   }
 
   private void adjust(Step step) {
     List<Permit> next;
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       if (step.waiting.isEmpty()) {
         step.isAdjusting = false;
         return;
@@ -152,6 +159,8 @@ public final class StepLimiter {
       step.limit.adjust(nowMs(), memoryLimit(step));
       next = grantWaiting(step);
       runtime.schedule(INTERVAL_MS, () -> adjust(step));
+    } finally {
+      lock.unlock();
     }
     next.forEach(permit -> permit.wake.run());
   }

@@ -119,7 +119,8 @@ public final class EffectStats {
     }
 
     private void end(Ending ending) {
-      try (ShortLock _ = lock.hold()) {
+      lock.lock();
+      try {
         if (ended) {
           return;
         }
@@ -145,6 +146,8 @@ public final class EffectStats {
             effect.streak.clear();
           }
         }
+      } finally {
+        lock.unlock();
       }
     }
   }
@@ -203,9 +206,12 @@ public final class EffectStats {
 
   /** Returns how long the slowest recent attempts of an effect took here; -1 if it is unknown. */
   public long slowestRecentMs(String name) {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       Effect effect = effects.get(name);
       return effect == null ? -1 : effect.slowestMs;
+    } finally {
+      lock.unlock();
     }
   }
 

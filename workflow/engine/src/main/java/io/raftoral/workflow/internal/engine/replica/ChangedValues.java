@@ -131,7 +131,8 @@ final class ChangedValues {
       byte[] prints = recorded.getPrints().toByteArray();
       if (recorded.getEnumSize() == 0) {
         compare(name, "the initial value of " + name, declared.get(name), prints, entryMs);
-      } else if (enums().get(name) instanceof List<String> order) {
+      } else if (enums().containsKey(name)) {
+        List<String> order = enums().getOrDefault(name, List.of());
         // Constants that only one build has at the end move no other.
         byte[] own = hashEach(order);
         int shared = Math.min(own.length, prints.length);

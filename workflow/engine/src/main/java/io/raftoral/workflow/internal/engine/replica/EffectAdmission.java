@@ -152,8 +152,11 @@ public final class EffectAdmission {
 
   /** Returns whether the branch may propose the intent of an at-most-once effect. */
   boolean admitsAtMostOnce(EffectCaller branch) {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       return drain == null && !handoffBarrier.blocks(branch);
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -212,7 +215,8 @@ public final class EffectAdmission {
    * @param isShutdown false for a drain that {@link #tryEndDrain} may end
    */
   public void drain(long remainingMs, boolean isShutdown) {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       if (drain == null || isShutdown && !closing) {
         drain = new DrainPolicy(ownership.effectStats(), remainingMs);
         drainWakeNanos = runtime.nanoTime();
@@ -225,6 +229,8 @@ public final class EffectAdmission {
         return;
       }
       drainWakeNanos = runtime.nanoTime();
+    } finally {
+      lock.unlock();
     }
     wakeHeld();
   }
@@ -236,18 +242,24 @@ public final class EffectAdmission {
 
   /** Ends a drain, unless the node is shutting down. The caller wakes the waiting runs. */
   public boolean tryEndDrain() {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       if (!closing) {
         drain = null;
       }
       return !closing;
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Whether a local body is running. Otherwise a drain admits no new work. */
   public boolean hasLocalRunning() {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       return effects.oldestLocalAgeNanos(runtime.nanoTime()) >= 0;
+    } finally {
+      lock.unlock();
     }
   }
 

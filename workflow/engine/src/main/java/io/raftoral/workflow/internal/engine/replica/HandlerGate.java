@@ -60,7 +60,11 @@ public final class HandlerGate {
   /** Does on a shadow what the owner does when it polls. Reads the store, without the lock. */
   void findHeldMessage() {
     RunHost host = incarnation.host();
-    if (unwinding != null && !host.isActive()) {
+    boolean isShadow;
+    try (ShortLock _ = host.hold()) {
+      isShadow = !host.isActive();
+    }
+    if (unwinding != null && isShadow) {
       Outcome.InboxEntry held =
           incarnation
               .inbox()

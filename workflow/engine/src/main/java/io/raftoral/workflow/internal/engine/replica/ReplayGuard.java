@@ -84,10 +84,12 @@ public final class ReplayGuard {
   public record NextCall(
       Replayed.Call call, SoftReference<@Nullable ArgumentFingerprints> arguments) {
     private boolean displaces(Replayed.Call other) {
-      return call.getBranch().equals(other.getBranch())
-          && (!call.getEffect().equals(other.getEffect())
-              || (arguments.get() instanceof ArgumentFingerprints own
-                  && own.isChangedSince(other.getArguments().toByteArray())));
+      if (!call.getBranch().equals(other.getBranch())) {
+        return false;
+      }
+      ArgumentFingerprints own = arguments.get();
+      return !call.getEffect().equals(other.getEffect())
+          || own != null && own.isChangedSince(other.getArguments().toByteArray());
     }
   }
 

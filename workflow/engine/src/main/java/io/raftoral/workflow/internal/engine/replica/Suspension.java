@@ -15,6 +15,7 @@ import io.raftoral.workflow.internal.wire.Result;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -123,7 +124,7 @@ public final class Suspension {
     try (ShortLock _ = host.hold()) {
       known = seen == null ? null : seen.get(thrown);
     }
-    if (EXEMPT.equals(known)) {
+    if (Objects.equals(known, EXEMPT)) {
       return null;
     }
     if (host.isProbe() && !(thrown instanceof RaftoralException)) {

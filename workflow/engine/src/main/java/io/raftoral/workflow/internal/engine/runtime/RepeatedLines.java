@@ -35,7 +35,8 @@ public final class RepeatedLines {
 
   /** Counts a line about a subject, and returns whether the caller should log it. */
   public boolean admit(Logger log, String subject) {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       long ageMs = TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime() - windowStartNanos);
       if (counts.isEmpty() || ageMs >= WINDOW_MS && !isSummaryDue) {
         counts.clear();
@@ -54,16 +55,21 @@ public final class RepeatedLines {
         runtime.schedulePoll(WINDOW_MS - ageMs, this::summarize);
       }
       return false;
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Logs how many lines were omitted, and starts a new window. */
   public void summarize() {
     Map<Subject, Long> ended;
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       ended = counts;
       counts = new LinkedHashMap<>();
       isSummaryDue = false;
+    } finally {
+      lock.unlock();
     }
     ended.forEach((subject, count) -> {
       if (count > LINES_PER_WINDOW) {

@@ -129,10 +129,10 @@ public final class DeploymentState {
   private static long deployedSinceMs(Rollouts rollouts, String type) {
     return rollouts.types().entrySet().stream()
         .filter(each -> each.getKey().type().equals(type))
-        .mapToLong(each ->
-            each.getValue().codeSince() instanceof Rollouts.Since since
-                ? since.timeMs()
-                : RunHead.NEVER)
+        .mapToLong(each -> {
+          Rollouts.Since since = each.getValue().codeSince();
+          return since == null ? RunHead.NEVER : since.timeMs();
+        })
         .max()
         .orElse(0);
   }
