@@ -322,7 +322,7 @@ class ActivityTest {
   void anUnconsumedSignalIsVisible() {
     TestCluster cluster = started((context, input) -> context.receive("go", String.class));
     cluster.settle();
-    for (String name : List.of("goo", "og")) {
+    for (String name : List.of("start", "proceed")) {
       var _ =
           cluster
               .engine(1)
@@ -333,7 +333,7 @@ class ActivityTest {
     }
     cluster.settle();
 
-    assertThat(cluster.describe(2, "w").signals()).containsExactly("goo", "og");
+    assertThat(cluster.describe(2, "w").signals()).containsExactly("start", "proceed");
     assertThat(cluster.describe(2, "w").activities().getFirst().name()).isEqualTo("go");
   }
 

@@ -113,7 +113,7 @@ class RecordedInputTest {
   @Test
   void oneArgumentIsRecordedDirectlyAndSeveralByName() {
     assertThat(inputs("one")).containsExactly("{\"limit\":10.50,\"number\":\"4711\"}");
-    assertThat(inputs("several")).containsExactly("{\"cents\":7,\"from\":\"a\",\"note\":\"rent\"}");
+    assertThat(inputs("several")).containsExactly("{\"from\":\"a\",\"cents\":7,\"note\":\"rent\"}");
   }
 
   @Test

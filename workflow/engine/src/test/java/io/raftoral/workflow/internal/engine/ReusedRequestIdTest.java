@@ -12,6 +12,7 @@ import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.base.OldRules;
+import io.raftoral.workflow.internal.engine.state.store.EarlierRequests;
 import io.raftoral.workflow.internal.payload.Envelopes;
 import io.raftoral.workflow.internal.wire.Request;
 import java.util.ArrayList;
@@ -94,8 +95,13 @@ class ReusedRequestIdTest {
             start, "s" + requests++, IdReuse.IF_ENDED, "", new byte[0], false, null));
   }
 
+  /** Lets the request IDs so far become too old for {@link EarlierRequests}. */
   private void pause() {
-    cluster.nodes.runtime.pass(900_000);
+    pass(EarlierRequests.RETENTION_MS + 900_000);
+  }
+
+  private void pass(long ms) {
+    cluster.nodes.runtime.pass(ms);
     cluster.nodes.settle();
   }
 
@@ -167,7 +173,7 @@ class ReusedRequestIdTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aDifferentValueIsRefusedDirectlyAfterAnIdReuse(boolean encrypted) {
+  void aDifferentValueIsRefusedForSevenDaysAfterAnIdReuse(boolean encrypted) {
     open();
     if (encrypted) {
       encrypt(key());
@@ -176,6 +182,8 @@ class ReusedRequestIdTest {
     signal("1", "{'from':'a','to':'b'}");
     finish();
     start();
+    assertThat(signal("1", "{'from':'b','to':'a'}")).isFalse();
+    pass(EarlierRequests.RETENTION_MS - 900_000);
     assertThat(signal("1", "{'from':'b','to':'a'}")).isFalse();
   }
 
@@ -223,10 +231,10 @@ class ReusedRequestIdTest {
         .isEqualTo(expected ? List.of(RunWarning.UNHANDLED_MESSAGE) : List.of());
   }
 
-  /** Sends daily signals, whose request ID and value repeat after {@code period} days. */
-  private void sendDays(int from, int to, int period) {
-    for (int day = from; day < to; day++) {
-      signal("day" + day % period, String.valueOf(day % period));
+  /** Sends weekly signals, whose request ID and value repeat after {@code period} weeks. */
+  private void sendWeeks(int from, int to, int period) {
+    for (int week = from; week < to; week++) {
+      signal("week" + week % period, String.valueOf(week % period));
       pause();
     }
   }
@@ -236,11 +244,11 @@ class ReusedRequestIdTest {
   void aLoopForgetsRequestIdsAsItDoesWithoutARestart(int period, int restarts) {
     open();
     start();
-    sendDays(0, 4, period);
+    sendWeeks(0, 4, period);
     for (int i = 0; i < restarts; i++) {
       send(new Request.Restart("w", 0, 0, "r" + i));
     }
-    sendDays(3, 14, period);
+    sendWeeks(3, 14, period);
     assertThat(finish()).isEqualTo(14);
   }
 
@@ -248,11 +256,11 @@ class ReusedRequestIdTest {
   void theContinuationOfARestartKnowsTheRequestsOfItsSource() {
     open();
     start();
-    sendDays(0, 1, 7);
+    sendWeeks(0, 1, 7);
     signal("old", "'a'");
     pause();
     send(new Request.Restart("w", 1, 0, "restart"));
-    sendDays(1, 2, 7);
+    sendWeeks(1, 2, 7);
     signal("old", "'a'");
     assertThat(finish()).isEqualTo(3);
   }
@@ -272,14 +280,14 @@ class ReusedRequestIdTest {
     reuseIdOfLoop();
 
     assertThat(cluster.warningKinds()).containsOnly(RunWarning.UNHANDLED_MESSAGE);
-    assertThat(finish()).isEqualTo(5);
+    assertThat(finish()).as("only the last signal before the reuse is remembered").isEqualTo(6);
   }
 
   private void reuseIdOfLoop() {
     start();
-    sendDays(0, 4, 7);
+    sendWeeks(0, 4, 7);
     finish();
     start();
-    sendDays(4, 11, 7);
+    sendWeeks(4, 11, 7);
   }
 }

@@ -53,6 +53,25 @@ class RunCodecTest {
     cluster.nodes.settle();
   }
 
+  /** Appends a signal that release 0.7.0 has validated, and that a node now refuses. */
+  private static void appendPaymentWithFraction(RacingCluster cluster) {
+    Command signal =
+        new Command.Signal(
+            cluster.nodes.runtime.nowMs(),
+            "w",
+            "pay",
+            "pay",
+            DeployedCluster.json("{'cents':19.99,'@type':'Card'}"),
+            false,
+            0,
+            false,
+            "",
+            true);
+    cluster.nodes.append(
+        cluster.nodes.leader(), CommandCodec.encode(signal), ProposalListener.IGNORE);
+    cluster.nodes.settle();
+  }
+
   @Test
   void aNewRunNeverReceivesATruncatedAmount() {
     RacingCluster cluster = RacingCluster.running(PAYING);
@@ -67,7 +86,7 @@ class RunCodecTest {
   @ValueSource(booleans = {false, true})
   void aStoredFormat7JournalKeepsItsTruncatedAmount(boolean isRestarted) {
     RacingCluster cluster = RacingCluster.running(PAYING.withOldRules(FORMAT_7));
-    pay(cluster, "19.99");
+    appendPaymentWithFraction(cluster);
     cluster.deployed.deploy(PAYING);
     if (isRestarted) {
       cluster.cancel();
@@ -127,22 +146,7 @@ class RunCodecTest {
                     : "" + context.receive("pay", payment));
     RacingCluster cluster =
         RacingCluster.running(build.apply(Payment.class).withOldRules(FORMAT_7));
-    // As validated by release 0.7.0.
-    Command signal =
-        new Command.Signal(
-            cluster.nodes.runtime.nowMs(),
-            "w",
-            "pay",
-            "pay",
-            DeployedCluster.json("{'cents':19.99,'@type':'Card'}"),
-            false,
-            0,
-            false,
-            "",
-            true);
-    cluster.nodes.append(
-        cluster.nodes.leader(), CommandCodec.encode(signal), ProposalListener.IGNORE);
-    cluster.nodes.settle();
+    appendPaymentWithFraction(cluster);
     cluster.deployed.deploy(build.apply(Payment.class));
     cluster.signal("go", "next");
     assertThat(cluster.run().problem()).contains("pending signal pay", "19.99 is not an integer");

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowContext;
@@ -120,8 +119,8 @@ class WaitingStepTest {
     assertThat(waiting()).containsExactly("1 refund");
     cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
     assertThat(cluster.racing.finish().activities())
-        .map(RunActivity::kind)
-        .containsExactly("retry");
+        .map(activity -> activity.kind() + " " + activity.name())
+        .containsExactly("retry refund", "cancelling refund");
     assertThatThrownBy(() -> cluster.client.failStep("w", "charge"))
         .hasMessageContaining("the waiting steps are [refund]");
 

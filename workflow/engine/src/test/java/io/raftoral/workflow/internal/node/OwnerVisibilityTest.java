@@ -62,16 +62,18 @@ class OwnerVisibilityTest {
     try (TestCluster cluster = new TestCluster(directory, 3, order)) {
       cluster.owners = Owners.EVERY_NODE;
       cluster.startAll();
-      List<Double> shares =
-          await()
-              .atMost(TestCluster.MAX_WAIT)
-              .until(
-                  () ->
-                      cluster.nodes().getFirst().client().clusterStatus().nodes().stream()
-                          .map(NodeStatus::share)
-                          .toList(),
-                  all -> all.stream().allMatch(share -> share > 0.3));
-      assertThat(shares.stream().mapToDouble(Double::doubleValue).sum()).isBetween(0.99, 1.01);
+      // Each node reports its own share, so their sum is wrong while the shares change.
+      await()
+          .atMost(TestCluster.MAX_WAIT)
+          .untilAsserted(() -> {
+            List<Double> shares =
+                cluster.nodes().getFirst().client().clusterStatus().nodes().stream()
+                    .map(NodeStatus::share)
+                    .toList();
+            assertThat(shares).allMatch(share -> share > 0.3);
+            assertThat(shares.stream().mapToDouble(Double::doubleValue).sum())
+                .isBetween(0.99, 1.01);
+          });
       assertThat(owners(cluster)).containsExactlyInAnyOrder("n1", "n2", "n3");
     }
   }
