@@ -1,6 +1,7 @@
 package io.raftoral.workflow.internal.payload;
 
 import io.raftoral.workflow.PayloadException;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
@@ -8,6 +9,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.TemporalAccessor;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
 import java.util.List;
@@ -63,6 +65,21 @@ final class ComputedFields {
   }
 
   /**
+   * Whether code can construct a class only from what its JSON passes. Otherwise a final field may
+   * hold a default that another constructor or factory replaces.
+   *
+   * @param arguments the number of properties that the class's creator receives
+   */
+  static boolean hasOneConstruction(Class<?> type, int arguments) {
+    int[] counts =
+        Arrays.stream(type.getDeclaredConstructors())
+            .filter(each -> !each.isSynthetic() && each.getParameterCount() > 0)
+            .mapToInt(Constructor::getParameterCount)
+            .toArray();
+    return counts.length == 0 || (counts.length == 1 && counts[0] <= arguments);
+  }
+
+  /**
    * Called when JSON has replaced the value of a final field.
    *
    * @param constructor constructs the bean again, from the same JSON
@@ -70,13 +87,9 @@ final class ComputedFields {
   static void onOverride(
       AnnotatedField field,
       @Nullable Object initial,
-      boolean hasArguments,
       Supplier<Object> constructor,
       DeserializationContext context) {
-    // Without arguments, the value may be a default that another constructor replaces.
-    boolean mayBeComputed =
-        hasArguments || field.getDeclaringClass().getDeclaredConstructors().length == 1;
-    if (mayBeComputed && initial != null && isImmutable(initial) && context.getAttribute(FINDINGS) instanceof Findings findings && !mayBeCurrentTime(initial)) {
+    if (initial != null && isImmutable(initial) && context.getAttribute(FINDINGS) instanceof Findings findings && !mayBeCurrentTime(initial)) {
       // Nested beans have been checked, and checking them again would take exponential time.
       context.setAttribute(FINDINGS, false);
       if (Objects.equals(initial, field.getValue(constructor.get()))) {

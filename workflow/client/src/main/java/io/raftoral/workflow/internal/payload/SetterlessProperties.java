@@ -253,11 +253,12 @@ final class SetterlessProperties extends DelegatingDeserializer {
         continue;
       }
       Object initial = field.getAnnotated().trySetAccessible() ? field.getValue(bean) : value;
-      boolean overrides = ComputedFields.overrides(value, initial, hasConstructorArguments());
+      int arguments = creatorArguments(context);
+      boolean overrides = ComputedFields.overrides(value, initial, arguments > 0);
       Runnable undo = store(bean, property, field, value, context);
       if (isCertain || returnsInAnyOrder(bean, property, json, context)) {
-        if (overrides && Modifier.isFinal(field.getModifiers())) {
-          ComputedFields.onOverride(field, initial, hasConstructorArguments(), constructor, context);
+        if (overrides && Modifier.isFinal(field.getModifiers()) && ComputedFields.hasOneConstruction(bean.getClass(), arguments)) {
+          ComputedFields.onOverride(field, initial, constructor, context);
         }
         return;
       }
@@ -265,9 +266,14 @@ final class SetterlessProperties extends DelegatingDeserializer {
     }
   }
 
-  private boolean hasConstructorArguments() {
-    return !(_delegatee instanceof BeanDeserializer bean)
-        || bean.getValueInstantiator().canCreateFromObjectWith();
+  /** A builder can pass any number. */
+  private int creatorArguments(DeserializationContext context) {
+    if (!(_delegatee instanceof BeanDeserializer bean)) {
+      return Integer.MAX_VALUE;
+    }
+    return bean.getValueInstantiator().canCreateFromObjectWith()
+        ? bean.getValueInstantiator().getFromObjectArguments(context.getConfig()).length
+        : 0;
   }
 
   /** Reads a value as Jackson would for a setter, with the annotations of the property. */

@@ -76,6 +76,36 @@ class ComputedFieldsTest {
     }
   }
 
+  static final class Ticket {
+    public final String id;
+    public final int priority;
+
+    @JsonCreator
+    Ticket(@JsonProperty("id") String id) {
+      this(id, 1);
+    }
+
+    Ticket(String id, int priority) {
+      this.id = id;
+      this.priority = priority;
+    }
+  }
+
+  static final class Seat {
+    public final String id;
+    public final int row;
+
+    private Seat(String id, int row) {
+      this.id = id;
+      this.row = row;
+    }
+
+    @JsonCreator
+    static Seat of(@JsonProperty("id") String id) {
+      return new Seat(id, 1);
+    }
+  }
+
   record Cart(List<Line> lines) {}
 
   static String logOf(Runnable code) {
@@ -121,6 +151,15 @@ class ComputedFieldsTest {
             assertThatThrownBy(() -> IncomingJson.check("it", type, json(text)))
                 .isInstanceOf(PayloadException.class)
                 .hasMessageContaining("computes for field \"" + field + "\""));
+  }
+
+  @Test
+  void aFieldThatAnotherConstructorOrFactoryCanSetIsNotComputed() {
+    for (Object value : List.of(new Ticket("a", 7), new Seat("a", 7))) {
+      byte[] json = PAYLOADS.encode("it", value.getClass(), value);
+      IncomingJson.check("it", value.getClass(), json);
+      assertThat(PAYLOADS.decode("it", value.getClass(), json)).usingRecursiveComparison().isEqualTo(value);
+    }
   }
 
   @Test
