@@ -11,7 +11,8 @@ import java.time.Duration;
 
 /**
  * Charges a card and ships the order. A declined payment is retried every ten minutes, or as soon
- * as the customer supplies another card. If the run fails or is cancelled, the order is refunded.
+ * as the customer supplies another card. If the run fails, or is cancelled before it ships, the
+ * order is refunded.
  */
 @DistributedWorkflow(name = "checkout")
 @SideEffectDefaults(timeout = "10s", notOn = CardDeclinedException.class)

@@ -43,7 +43,7 @@ public class MoneyTransfer {
       // Each compensation comes first, because a step that fails may still have happened.
       saga.compensateWith(() -> giveBack(transfer));
       String withdrawal = withdraw(transfer);
-      // The last step needs one too: a cancellation during it undoes the saga.
+      // The last step needs one too, in case an operator gives up on it.
       saga.compensateWith(() -> takeBack(transfer));
       return new Receipt(withdrawal, deposit(transfer));
     });

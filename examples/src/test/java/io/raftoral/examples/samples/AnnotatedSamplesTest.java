@@ -92,9 +92,19 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void checkoutRefundsAnOrderThatIsCancelledWhileItShips() {
+  void checkoutCompletesAnOrderThatIsCancelledWhileItShips() {
     var run = cluster.start(Checkout::run, "order-1", new Checkout.Order("book", 1200, "visa"));
     cluster.advance(Duration.ofSeconds(3));
+    run.cancel("not needed");
+
+    assertThat(run.result().parcel()).isEqualTo("#ship book");
+    assertThat(remote.effects()).containsExactly("1200 from visa", "ship book");
+  }
+
+  @Test
+  void checkoutRefundsAnOrderThatIsCancelledDuringItsCharge() {
+    var run = cluster.start(Checkout::run, "order-1", new Checkout.Order("book", 1200, "visa"));
+    cluster.advance(Duration.ofSeconds(1));
     run.cancel("not needed");
 
     assertThat(Runs.end(run::result)).isEqualTo(CANCELLED);
@@ -154,9 +164,19 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void transferThatIsCancelledDuringTheDepositCreatesNoMoney() {
+  void transferThatIsCancelledDuringTheDepositCompletes() {
     var run = cluster.start(MoneyTransfer::run, "t", new Transfer("ann", "bob", 500));
     cluster.advance(Duration.ofSeconds(3));
+    run.cancel("wrong account");
+
+    assertThat(run.result()).isEqualTo(new MoneyTransfer.Receipt("#ann -500", "#bob +500"));
+    assertThat(remote.effects()).containsExactly("ann -500", "bob +500");
+  }
+
+  @Test
+  void transferThatIsCancelledDuringTheWithdrawalLosesNoMoney() {
+    var run = cluster.start(MoneyTransfer::run, "t", new Transfer("ann", "bob", 500));
+    cluster.advance(Duration.ofSeconds(1));
     run.cancel("wrong account");
 
     assertThat(Runs.end(run::result)).isEqualTo(CANCELLED);
@@ -264,7 +284,7 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void subscriptionChargesNoUpgradeOfAPeriodThatIsRefunded() {
+  void subscriptionThatIsCancelledDuringAChargeCountsItAndChargesNoUpgrade() {
     remote.losingReplies.add("charge");
     var run = cluster.start(Subscription::run, "s", PLAN);
     cluster.advance(Duration.ofMillis(500));
@@ -274,6 +294,20 @@ class AnnotatedSamplesTest {
     run.cancel("moved");
 
     assertThat(Runs.end(run::result)).isEqualTo(CANCELLED);
+    assertThat(remote.effects()).containsExactly("500 from Ann");
+    assertThat(run.query(Subscription::charged)).isEqualTo(1);
+  }
+
+  @Test
+  void subscriptionChargesNoUpgradeOfAPeriodThatIsRefunded() {
+    remote.losingReplies.add("charge");
+    var run = cluster.start(Subscription::run, "s", PLAN);
+    cluster.advance(Duration.ofMillis(500));
+    run.signal("upgrade", 800);
+    cluster.advance(Duration.ofSeconds(30));
+    cluster.client().failStep("s", "charge");
+
+    assertThatThrownBy(run::result).isInstanceOf(WorkflowFailedException.class);
     assertThat(remote.effects()).isEmpty();
   }
 

@@ -3,11 +3,13 @@ package io.raftoral.simulation.workload;
 import static io.raftoral.simulation.workload.ProgramCheck.require;
 
 import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.internal.base.RecordedRule;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -22,16 +24,33 @@ final class BranchReplay {
   /** The effects and forks, which may outlast a cancellation. */
   private static final String OUTLASTING = "lxmrheRV(<{";
 
+  /** The effects, awaited children and sagas, which are the steps of an enclosing saga. */
+  private static final String STEPS = "lxmrheRV+[";
+
+  /** An open saga. Its one compensation covers only its first step. */
+  private static final class OpenSaga {
+    int steps;
+  }
+
   private final JournalCursor cursor;
+
+  /** The format whose rules the run follows. */
+  private final int format;
+
+  /** The innermost saga of this branch or an ancestor, or null. */
+  private @Nullable OpenSaga saga;
+
   private int outlastingSteps;
   private long variable;
   private final List<Long> list = new ArrayList<>();
 
-  /** Sorted by quoted key, like the recorded JSON. */
-  private final SortedMap<String, Long> map = new TreeMap<>();
+  /** By quoted key, in the order of the recorded JSON. */
+  private final Map<String, Long> map;
 
-  BranchReplay(JournalCursor cursor) {
+  BranchReplay(JournalCursor cursor, int format) {
     this.cursor = cursor;
+    this.format = format;
+    map = RecordedRule.ORDERED_VALUES.isIn(format) ? new LinkedHashMap<>() : new TreeMap<>();
   }
 
   /** Interprets the branch, and returns its result or throws its exception. */
@@ -40,6 +59,10 @@ final class BranchReplay {
       if (OUTLASTING.indexOf(program.charAt(i)) >= 0) {
         outlastingSteps++;
       }
+      if (saga != null && STEPS.indexOf(program.charAt(i)) >= 0 && !cursor.isAtEnd()) {
+        saga.steps++;
+      }
+      cursor.setMayPursue(false);
       switch (program.charAt(i)) {
         case 'a' -> {
           variable = cursor.seen();
@@ -117,6 +140,9 @@ final class BranchReplay {
       cursor.continueEffect(place);
       // An interrupted effect takes time to end, and handlers may run meanwhile.
       if (cancellable && List.of("cancel", "effect").contains(cursor.next().kind())) {
+        if (cursor.hasNewOwner()) {
+          onDoubt();
+        }
         cursor.cancellable();
       }
       if (cursor.next().kind().equals("effect")) {
@@ -159,7 +185,8 @@ final class BranchReplay {
       if (!shouldRetry) {
         return outcome(value);
       }
-      cursor.sleep(Program.RETRY.backoffAfter(attempt));
+      onDoubt();
+      cursor.backOff(Program.RETRY.backoffAfter(attempt));
     }
   }
 
@@ -175,8 +202,19 @@ final class BranchReplay {
       if (cursor.timeAt(cursor.now()) + backoff.toMillis() >= deadlineMs) {
         return value;
       }
-      cursor.sleep(backoff);
+      onDoubt();
+      cursor.backOff(backoff);
     }
+  }
+
+  /** Whether the run's sagas pursue steps in doubt, and keep a last step that nothing undoes. */
+  private boolean resolvesDoubt() {
+    return RecordedRule.SAGAS_RESOLVE_DOUBT.isIn(format);
+  }
+
+  /** Called when an attempt has failed, or a lost owner may have begun it. */
+  private void onDoubt() {
+    cursor.setMayPursue(resolvesDoubt() && saga != null);
   }
 
   private static String outcome(String value) {
@@ -218,23 +256,31 @@ final class BranchReplay {
 
   private void saga(String steps) {
     int before = outlastingSteps;
+    OpenSaga outer = saga;
+    OpenSaga own = new OpenSaga();
+    saga = own;
+    cursor.carryOn();
     try {
       run(steps);
+      cursor.setMayPursue(false);
       if (outlastingSteps > before) {
         cursor.receiveDeferredCancellation();
       }
-      cursor.endSaga();
+      cursor.endSaga(resolvesDoubt() && own.steps > 1);
     } catch (Program.Declined declined) {
       compensate();
       cursor.see(Program.FAILED);
     } catch (JournalCursor.Cancelled cancelled) {
       compensate();
       throw cancelled;
+    } finally {
+      saga = outer;
     }
   }
 
   /** Replays a compensation, which cannot be cancelled. */
   private void compensate() {
+    cursor.holdUpdates();
     cursor.see(outcome(effect(cursor.seen(), false)));
   }
 
@@ -245,9 +291,11 @@ final class BranchReplay {
     cursor.cancellable();
     HistoryEntry fork = cursor.take(kind);
     List<Ended> ends = new ArrayList<>();
-    for (JournalCursor child : cursor.branches(fork, block.parts().size())) {
+    List<JournalCursor> branches = cursor.branches(fork, block.parts().size());
+    for (JournalCursor child : branches) {
       ends.add(branch(child, block.parts().get(ends.size())));
     }
+    cursor.onJoined(branches);
     String decidedBy = cursor.awaitUncancellable("join").value();
     boolean awaitedAllBranches = decidedBy.equals("all");
     int decidingBranch =
@@ -286,11 +334,13 @@ final class BranchReplay {
     cursor.see(end.value());
   }
 
-  private static Ended branch(JournalCursor child, String program) {
+  private Ended branch(JournalCursor child, String program) {
+    BranchReplay replay = new BranchReplay(child, format);
+    replay.saga = saga;
     RuntimeException thrown = null;
     long value = 0;
     try {
-      value = new BranchReplay(child).run(program);
+      value = replay.run(program);
     } catch (Program.Declined | JournalCursor.Cancelled ended) {
       thrown = ended;
     } catch (JournalCursor.Stopped stopped) {

@@ -117,10 +117,9 @@ final class FinishedRunLedger {
     appliedIndex = Math.max(appliedIndex, entries.getLast().index());
     for (long run : newlyEndedRuns) {
       String id = Objects.requireNonNull(ids.get(run));
-      Finished finished = finished(engine, id);
       RunEnd end = engine.waits().awaitEnd(id).getNow(null);
       if (end != null && end.run() == run) {
-        endings.computeIfAbsent(id, any -> new ArrayList<>()).add(new Ending(end, finished));
+        endings.computeIfAbsent(id, any -> new ArrayList<>()).add(new Ending(end, finished(engine, end)));
         if (Objects.requireNonNull(engine.views().describe(id)).previous() != 0) {
           successorRuns.add(run);
         }
@@ -129,8 +128,9 @@ final class FinishedRunLedger {
     newlyEndedRuns.clear();
   }
 
-  /** Reads the newest run of an ID, which must exist on this node. */
-  static Finished finished(WorkflowEngine engine, String id) {
+  /** Reads the newest run of an ID, whose end this node has applied. */
+  static Finished finished(WorkflowEngine engine, RunEnd end) {
+    String id = end.workflowId();
     RunDescription run = Objects.requireNonNull(engine.views().describe(id));
     List<HistoryEntry> journal = new ArrayList<>();
     String token = "";
@@ -139,7 +139,8 @@ final class FinishedRunLedger {
       journal.addAll(page.entries());
       token = page.nextPageToken();
     } while (!token.isEmpty());
-    return new Finished(run.summary(), run.input().substring(1, run.input().length() - 1), journal);
+    String input = run.input().substring(1, run.input().length() - 1);
+    return new Finished(run.summary(), input, journal, end.format());
   }
 
   /** Returns the latest end of a workflow with this ID, or null. */

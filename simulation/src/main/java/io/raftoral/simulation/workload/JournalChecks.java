@@ -135,6 +135,7 @@ final class JournalChecks {
 
   /** Checks a command after its state changes have been written. */
   void read(int node, Committed entry, WorkflowProto.Command command) {
+    order.advanceClock(command.getTimeMs());
     if (command.hasStart()) {
       order.started(command.getStart().getWorkflowId(), entry.index());
     } else if (command.hasSignal()) {

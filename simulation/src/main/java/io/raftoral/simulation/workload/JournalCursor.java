@@ -3,8 +3,11 @@ package io.raftoral.simulation.workload;
 import static io.raftoral.simulation.workload.ProgramCheck.require;
 
 import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.WorkflowCancelledException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -46,6 +49,10 @@ final class JournalCursor {
   private static final List<String> WAITS =
       List.of("effect", "timer-set", "child-end", "join", "cancel");
 
+  /** The kinds of entries which show that a branch is more than a timer. */
+  private static final List<String> ACTIONS =
+      List.of("effect", "child-start", "signal", "join", "cancel");
+
   private final Journals journals;
   private final String label;
   private long observedHash;
@@ -65,6 +72,21 @@ final class JournalCursor {
 
   /** The position that decides this branch's join or an enclosing one; 0 if before its start. */
   private long lostAt = NEVER;
+
+  /** The position at which this branch or an ancestor loses a race, unless to a timer. */
+  private long lostForGoodAt = NEVER;
+
+  /** Whether updates wait, because this code has compensated and has not carried on since. */
+  private boolean holdsUpdates;
+
+  /** Whether this code has carried on, which also ends the holds of its ancestors. */
+  private boolean hasCarriedOn;
+
+  /** Whether the current step may be in doubt in a saga, so that a cancellation waits for it. */
+  private boolean mayPursue;
+
+  /** The deadline of the latest timer. */
+  private long timerDueMs = NEVER;
 
   /** The journal's length when the code last resumed after a wait. */
   private long resumedAt = NEVER;
@@ -119,16 +141,17 @@ final class JournalCursor {
   List<JournalCursor> branches(HistoryEntry fork, int count) {
     List<JournalCursor> branches =
         IntStream.range(0, count).mapToObj(number -> branch(fork, number)).toList();
-    long decidedAt = lostAt;
-    for (JournalCursor branch : branches) {
-      decidedAt = Math.min(decidedAt, branch.decidingEnd(fork));
-    }
+    JournalCursor decider =
+        Collections.min(branches, Comparator.comparingLong(branch -> branch.decidingEnd(fork)));
+    long decidedAt = Math.min(lostAt, decider.decidingEnd(fork));
+    long wonAt = !fork.kind().equals("fork-all") && decider.winsForGood() ? decider.decidingEnd(fork) : NEVER;
     boolean startsAfterDecision = false;
     for (JournalCursor branch : branches) {
       // An earlier branch may have waited for a signal, which its own entries do not show.
       HistoryEntry first = journals.peek(branch.label);
       startsAfterDecision &= first == null || first.position() > decidedAt;
       branch.lostAt = startsAfterDecision ? 0 : decidedAt;
+      branch.lostForGoodAt = Math.min(lostForGoodAt, wonAt);
       if (branch.decidingEnd(fork) != NEVER
           && journals.remaining(branch.label).stream()
               .map(HistoryEntry::kind)
@@ -148,6 +171,45 @@ final class JournalCursor {
         .mapToLong(HistoryEntry::position)
         .findFirst()
         .orElse(NEVER);
+  }
+
+  /** Whether this unread branch neither ends by a cancellation, nor only waits for a timer. */
+  private boolean winsForGood() {
+    List<HistoryEntry> entries = journals.remaining(label);
+    List<String> kinds = entries.stream().map(HistoryEntry::kind).toList();
+    return (!kinds.contains("timer-fired") || !Collections.disjoint(kinds, ACTIONS))
+        && entries.stream()
+            .noneMatch(entry ->
+                entry.kind().equals("branch-end")
+                    && entry.value().startsWith(WorkflowCancelledException.class.getName()));
+  }
+
+  /** Continues or ends the hold on updates, after these branches have been read. */
+  void onJoined(List<JournalCursor> branches) {
+    if (branches.stream().anyMatch(branch -> branch.hasCarriedOn)) {
+      carryOn();
+    }
+    holdsUpdates |= branches.stream().anyMatch(branch -> branch.holdsUpdates);
+  }
+
+  /** Records that a saga begins to compensate. */
+  void holdUpdates() {
+    holdsUpdates = true;
+  }
+
+  /** Records that the code opens a saga, or waits for something other than a step. */
+  void carryOn() {
+    holdsUpdates = false;
+    hasCarriedOn = true;
+  }
+
+  void setMayPursue(boolean mayPursue) {
+    this.mayPursue = mayPursue;
+  }
+
+  /** Whether the next entry has another owner than the last one that was certainly applied. */
+  boolean hasNewOwner() {
+    return appliedPosition > 0 && next().term() != journals.termAt(appliedPosition);
   }
 
   /** Returns a reader at the start of a branch of {@code fork}. */
@@ -206,7 +268,9 @@ final class JournalCursor {
       journals.pass(label);
       throw new Cancelled();
     }
-    journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.END);
+    if (!mayPursue) {
+      journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.END, NEVER);
+    }
   }
 
   /** Marks all earlier positions as applied, which a wait or an effect requires. */
@@ -217,16 +281,24 @@ final class JournalCursor {
   /** Records that the branch continues without running a handler. */
   void nothingToHandle() {
     if (handles()) {
-      journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.updateId(lastUpdate + 1));
-      journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.noteId(lastNote + 1));
+      if (!holdsUpdates) {
+        assumeNoMessage(WorkflowRequests.updateId(lastUpdate + 1));
+      }
+      assumeNoMessage(WorkflowRequests.noteId(lastNote + 1));
     }
   }
 
   /** Records that the branch waits or polls for a signal, and receives none. */
   void noSignal() {
     if (label.isEmpty()) {
-      journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.signalId(lastSignal + 1));
+      assumeNoMessage(WorkflowRequests.signalId(lastSignal + 1));
     }
+  }
+
+  private void assumeNoMessage(String requestId) {
+    HistoryEntry event = journals.peek(label);
+    boolean isTimer = event != null && event.kind().equals("timer-fired");
+    journals.assumeNotArrived(label, appliedPosition, requestId, isTimer ? timerDueMs : NEVER);
   }
 
   HistoryEntry await(String... endKinds) {
@@ -238,7 +310,11 @@ final class JournalCursor {
    * the update count reaches {@code targetUpdateCount} first.
    */
   @Nullable HistoryEntry await(long targetUpdateCount, String... endKinds) {
-    List<String> awaited = List.of(endKinds);
+    carryOn();
+    return awaitEvent(targetUpdateCount, List.of(endKinds));
+  }
+
+  private @Nullable HistoryEntry awaitEvent(long targetUpdateCount, List<String> awaited) {
     while (updates < targetUpdateCount) {
       if (!awaited.contains("child-end")) {
         // A child's end may be recorded while earlier outcomes are still in flight.
@@ -454,12 +530,19 @@ final class JournalCursor {
             + set.position()
             + " is too short: time was "
             + Instant.ofEpochMilli(latestMs));
+    timerDueMs = deadlineMs;
     return deadlineMs;
   }
 
   void sleep(Duration duration) {
     long deadlineMs = timer(duration);
     fired(await("timer-fired"), deadlineMs);
+  }
+
+  /** Replays the wait between two attempts, which does not end a hold on updates. */
+  void backOff(Duration duration) {
+    long deadlineMs = timer(duration);
+    fired(Objects.requireNonNull(awaitEvent(Long.MAX_VALUE, List.of("timer-fired"))), deadlineMs);
   }
 
   /** Replays the wait in which a saga receives a cancellation that a step has outlasted, if any. */
@@ -472,9 +555,11 @@ final class JournalCursor {
   /**
    * Replays the end of a saga's body. It throws {@link Cancelled} without an entry if the branch
    * has already lost.
+   *
+   * @param keepsLastStep whether the saga is kept unless its branch has lost a race for good
    */
-  void endSaga() {
-    if (lostAt <= length()) {
+  void endSaga(boolean keepsLastStep) {
+    if (lostAt <= length() && (!keepsLastStep || lostForGoodAt <= length())) {
       throw new Cancelled();
     }
   }

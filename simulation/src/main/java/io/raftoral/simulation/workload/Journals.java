@@ -19,6 +19,7 @@ final class Journals {
 
   private final Map<String, List<HistoryEntry>> entries = new HashMap<>();
 
+  private final List<HistoryEntry> all;
   private final Set<Long> zeroTimers;
 
   private final Map<String, Integer> cursors = new HashMap<>();
@@ -33,10 +34,12 @@ final class Journals {
    *
    * @param known the last position of the branch that was applied when it did; 0 if that is not
    *     known
+   * @param dueMs the deadline of the timer at that position, which precedes later messages
    */
-  record PassedOver(String branch, long position, long known, String requestId) {}
+  record PassedOver(String branch, long position, long known, String requestId, long dueMs) {}
 
   Journals(List<HistoryEntry> all, Set<Long> zeroTimers) {
+    this.all = all;
     this.zeroTimers = zeroTimers;
     long count = 0;
     for (HistoryEntry entry : all) {
@@ -96,6 +99,10 @@ final class Journals {
     return count == 0 ? 0 : entries.getOrDefault(branch, List.of()).get(count - 1).position();
   }
 
+  long termAt(long position) {
+    return all.get(Math.toIntExact(position - 1)).term();
+  }
+
   /** Counts the recorded ends of handlers, which {@code journalLength()} omits in every branch. */
   long handlerEndsUpTo(long position) {
     return entries.getOrDefault("", List.of()).stream()
@@ -151,9 +158,9 @@ final class Journals {
   }
 
   /** Records that the branch's next position is valid only if this request had not arrived. */
-  void assumeNotArrived(String branch, long known, String requestId) {
+  void assumeNotArrived(String branch, long known, String requestId, long dueMs) {
     if (known > 0) {
-      passedOver.add(new PassedOver(branch, next(branch).position(), known, requestId));
+      passedOver.add(new PassedOver(branch, next(branch).position(), known, requestId, dueMs));
     }
   }
 

@@ -21,6 +21,16 @@ final class LogOrder {
   private final Map<Request, TreeSet<Long>> requests = new HashMap<>();
   private final Map<Position, Long> positions = new HashMap<>();
 
+  /** The group's clock at each request, by log index. */
+  private final Map<Long, Long> arrivalsMs = new HashMap<>();
+
+  private long clockMs;
+
+  /** Advances the group's clock to the time of a command, unless it is already later. */
+  void advanceClock(long timeMs) {
+    clockMs = Math.max(clockMs, timeMs);
+  }
+
   /** Records a start request. */
   void started(String workflowId, long index) {
     starts.computeIfAbsent(workflowId, any -> new TreeSet<>()).add(index);
@@ -39,6 +49,12 @@ final class LogOrder {
   /** Records a signal, update or cancellation. */
   void requested(String workflowId, String requestId, long index) {
     requests.computeIfAbsent(new Request(workflowId, requestId), any -> new TreeSet<>()).add(index);
+    arrivalsMs.put(index, clockMs);
+  }
+
+  /** Whether the request at a log index arrived after a time on the group's clock. */
+  boolean arrivedAfter(long index, long timeMs) {
+    return arrivalsMs.getOrDefault(index, 0L) > timeMs;
   }
 
   /** Records the log entry that wrote these positions of a run. */

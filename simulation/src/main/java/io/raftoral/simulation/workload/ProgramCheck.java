@@ -3,6 +3,7 @@ package io.raftoral.simulation.workload;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.internal.wire.Format;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -84,8 +85,13 @@ final class ProgramCheck {
    *
    * @param input the program, or its remainder after continue-as-new
    * @param journal the entries of all branches
+   * @param format the format whose rules the run follows
    */
-  record Finished(RunSummary summary, String input, List<HistoryEntry> journal) {}
+  record Finished(RunSummary summary, String input, List<HistoryEntry> journal, int format) {
+    Finished(RunSummary summary, String input, List<HistoryEntry> journal) {
+      this(summary, input, journal, Format.ELEVENTH);
+    }
+  }
 
   /** Describes a violation in a finished run, or returns null. */
   static @Nullable String check(
@@ -145,7 +151,7 @@ final class ProgramCheck {
   private String end(JournalCursor main) {
     main.expectUpdateWaits(run.input().chars().filter(step -> step == 'W').count());
     try {
-      long result = new BranchReplay(main).run(run.input());
+      long result = new BranchReplay(main, run.format()).run(run.input());
       main.handleRemainingMessages();
       HistoryEntry end = main.end("completed");
       require(
@@ -229,7 +235,9 @@ final class ProgramCheck {
       long known = order.position(runNumber, assumption.known());
       long acceptedIndex = order.request(sent.workflowId(), assumption.requestId(), begun);
       require(
-          known == 0 || acceptedIndex >= known,
+          known == 0
+              || acceptedIndex >= known
+              || order.arrivedAfter(acceptedIndex, assumption.dueMs()),
           "request "
               + assumption.requestId()
               + " was accepted at index "

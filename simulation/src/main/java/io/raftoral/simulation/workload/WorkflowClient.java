@@ -377,7 +377,7 @@ final class WorkflowClient {
             .waits()
             .awaitEnd(id)
             .whenComplete((end, refused) -> {
-              Finished run = end == null || ended != null ? null : readFinishedRun(engine, node);
+              Finished run = end == null || ended != null ? null : readFinishedRun(engine, end, node);
               later(() -> {
                 if (end != null) {
                   onEnded(end, run, node);
@@ -391,8 +391,8 @@ final class WorkflowClient {
    * Reads a run when the node learns of its end, and checks that its children were terminated with
    * it.
    */
-  private Finished readFinishedRun(WorkflowEngine engine, int node) {
-    Finished run = FinishedRunLedger.finished(engine, id);
+  private Finished readFinishedRun(WorkflowEngine engine, RunEnd end, int node) {
+    Finished run = FinishedRunLedger.finished(engine, end);
     for (HistoryEntry entry : run.journal()) {
       if (entry.kind().equals("child-start") && entry.name().endsWith("T")) {
         RunDescription child = engine.views().describe(entry.name());

@@ -248,7 +248,13 @@ class ProgramCheckTest {
    * requestedAt}. Its timer is set at index 10 and fires at index 20.
    */
   private static @Nullable String checkSleepingRun(String requestId, long requestedAt) {
+    return checkSleepingRun(requestId, requestedAt, 0);
+  }
+
+  private static @Nullable String checkSleepingRun(
+      String requestId, long requestedAt, long arrivedMs) {
     LogOrder order = new LogOrder();
+    order.advanceClock(arrivedMs);
     order.started("w1", 5);
     order.filled(1, 1, 1, 10);
     order.filled(1, 2, 1, 20);
@@ -278,6 +284,43 @@ class ProgramCheckTest {
         .as("the request may have arrived after the wait")
         .isNull();
     assertThat(checkSleepingRun("end", 3)).as("the request belongs to the previous run").isNull();
+  }
+
+  @Test
+  void aTimerPrecedesOnlyTheMessagesThatArriveAfterItsDeadline() {
+    assertThat(checkSleepingRun("u1", 7, 1_000)).contains("request u1 was accepted at index 7");
+    assertThat(checkSleepingRun("u1", 7, 1_001)).isNull();
+    assertThat(checkSleepingRun("end", 7, 1_001)).contains("request end was accepted at index 7");
+  }
+
+  /** Checks a run that compensates a saga, and never observes a request that precedes that. */
+  private static @Nullable String checkCompensatingRun(String requestId, boolean thenSleeps) {
+    LogOrder order = new LogOrder();
+    order.started("w1", 5);
+    order.requested("w1", requestId, 7);
+    order.filled(1, 1, 5, 10);
+    String timeout = "java.util.concurrent.TimeoutException: no outcome";
+    String due = TIME.plusSeconds(2).toString();
+    List<HistoryEntry> journal = new ArrayList<>();
+    journal.add(entry(1, "assign", "0"));
+    journal.add(entry(2, "effect", timeout));
+    if (thenSleeps) {
+      journal.addAll(List.of(entry(3, "timer-set", due), entry(4, "timer-fired", due)));
+    }
+    journal.add(entry(journal.size() + 1, "failed", ""));
+    String program = thenSleeps ? "[a!]T!" : "[a!]!";
+    return ProgramCheck.check(
+        new Finished(summary(RunStatus.FAILED, journal.size()), program, journal),
+        program,
+        new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1")),
+        new EffectLedger.Seen(Map.of()));
+  }
+
+  @Test
+  void onlyUpdatesWaitDuringACompensationAndOnlyUntilTheCodeCarriesOn() {
+    assertThat(checkCompensatingRun("u1", false)).isNull();
+    assertThat(checkCompensatingRun("u1", true)).contains("not delivered at position 4");
+    assertThat(checkCompensatingRun("n1", false)).contains("not delivered at position 2");
   }
 
   @Test

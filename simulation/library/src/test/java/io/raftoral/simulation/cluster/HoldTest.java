@@ -178,7 +178,14 @@ class HoldTest {
       awaitStatus(id, id.equals("unaware") ? RunStatus.COMPLETED : RunStatus.TIMED_OUT);
     }
 
-    assertThat(keys).containsExactly("forked refunded", "parent refunded", "unaware shipped");
+    // A saga compensates even if its body has swallowed the timeout.
+    assertThat(keys)
+        .containsExactly(
+            "control refunded",
+            "single refunded",
+            "forked refunded",
+            "parent refunded",
+            "unaware shipped");
   }
 
   @Test

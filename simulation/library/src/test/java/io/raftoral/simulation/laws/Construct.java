@@ -85,6 +85,16 @@ public enum Construct {
       1,
       noteForeignFailure("Workflow.all(List.of(0, 1, 2), 2, i# -> {\n$0  return 0;\n});"),
       "branch"),
+  /** Generated in place of a {@link #BOUNDED_ALL}. */
+  ALL_SETTLED(
+      0,
+      noteForeignFailure(
+          """
+          for (var item# : Workflow.allSettled(List.of(0, 1, 2), 2, i# -> {
+          $0  return 0;
+          })) { if (item#.failed()) throw (RuntimeException) item#.failure(); }\
+          """),
+      "branch"),
   CHILD(3, child("Workflow.id() + \":\" + @", "child#.result()"), "child"),
   CHILD_WITH_FIXED_ID(
       3, child("\"fixed#\"", "Workflow.child(id#, String.class).result()"), "child"),

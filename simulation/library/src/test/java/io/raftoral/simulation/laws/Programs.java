@@ -42,7 +42,10 @@ public final class Programs {
     }
     Set<Construct> grammar = EnumSet.allOf(Construct.class);
     grammar.removeIf(construct -> construct.isMistake() && seed % 8 != 0);
-    return of(seed, grammar, grammar);
+    Program program = of(seed, grammar, grammar);
+    return seed % 4 == 0
+        ? program
+        : Program.parse(program.toString().replace("BOUNDED_ALL", "ALL_SETTLED"));
   }
 
   /** Returns the program of a seed, with the given constructs in its main code and its handler. */
