@@ -179,7 +179,9 @@ class Client:
         """Requests cancellation, which lets the workflow compensate."""
         self._post(path("runs", workflow_id, "cancel"), {"reason": reason})
 
-    def retry_step(self, workflow_id: str, step: str = "", *, request_id: str | None = None, confirm: bool = False) -> None:
+    def retry_step(
+        self, workflow_id: str, step: str = "", *, request_id: str | None = None, confirm: bool = False
+    ) -> None:
         """Retries a waiting or failed step with the same operation key; by default, every such step.
 
         The child of a batch that has returned needs `confirm`, because the batch may repeat its work.

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** A run blocks if a deployment has changed a value on which it still depends. */
+@SuppressWarnings("SameNameButDifferent") // each build has its own class of one name
 class ChangedValuesTest {
   private final List<String> calls = new ArrayList<>();
 

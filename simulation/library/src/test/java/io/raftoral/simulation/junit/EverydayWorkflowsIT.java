@@ -20,7 +20,6 @@ import io.raftoral.simulation.junit.EverydayWorkflows.Order;
 import io.raftoral.simulation.junit.EverydayWorkflows.OrderWithReceipt;
 import io.raftoral.simulation.junit.EverydayWorkflows.PaymentDeadline;
 import io.raftoral.simulation.junit.EverydayWorkflows.Payout;
-import io.raftoral.simulation.junit.EverydayWorkflows.Provider;
 import io.raftoral.simulation.junit.EverydayWorkflows.Rental;
 import io.raftoral.simulation.junit.EverydayWorkflows.SecondCard;
 import io.raftoral.simulation.junit.EverydayWorkflows.Shipment;
@@ -145,7 +144,7 @@ class EverydayWorkflowsIT {
               end -> end.result.equals("redeemed") ? end.keeps("holder") : end.keepsFirstOf("holder")));
 
   /** Stores its answer to each key, and accepts a request that follows its compensation. */
-  private static final class FakeProvider implements Provider {
+  private static final class FakeProvider implements EverydayWorkflows.Provider {
     private final SplittableRandom random;
     private final boolean hasFaults;
     private final Map<String, Boolean> answers = new HashMap<>();

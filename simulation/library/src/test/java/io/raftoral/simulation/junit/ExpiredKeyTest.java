@@ -91,7 +91,7 @@ class ExpiredKeyTest {
         })) {
       cluster.client().queues().put("bank", QueueLimits.NONE);
       cluster.advance(ofMillis(500));
-      new ClusterStepper(cluster).blackOut(ofHours(48));
+      new ClusterStepper(cluster).blackOut(Duration.ofDays(2));
 
       assertThat(statusAfter(cluster, ofHours(1))).isEqualTo(RunStatus.RUNNING);
       assertThat(service.ledger).containsExactly("charge");

@@ -479,7 +479,7 @@ class MessageOrderTest {
                 "w",
                 (context, input) -> {
                   context.onSignal(
-                      "deposit", String.class, _ -> catchThrowable(() -> context.await(() -> false)));
+                      "deposit", String.class, _ -> { var _ = catchThrowable(() -> context.await(() -> false)); });
                   sleep(context, 5);
                   return input.isEmpty() ? context.continueAsNew("next") : input;
                 })
