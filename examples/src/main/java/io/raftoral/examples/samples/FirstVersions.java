@@ -3,6 +3,7 @@ package io.raftoral.examples.samples;
 import io.raftoral.examples.samples.MoneyTransfer.Transfer;
 import io.raftoral.examples.samples.Subscription.Plan;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
@@ -62,6 +63,7 @@ final class FirstVersions {
       this.billing = billing;
     }
 
+    @AllowNondeterminism(reason = "open runs have not awaited their handlers", rules = "replicated")
     public int run(Plan plan) {
       customer = plan.customer();
       cents = plan.cents();

@@ -240,7 +240,10 @@ public interface Schedules {
    */
   Schedules ifUnchanged(String revision);
 
-  /** Pauses a schedule. Runs that are already waiting for a previous run to end still start. */
+  /**
+   * Pauses a schedule. With {@link OverlapPolicy#WAIT}, its backlog starts no run until it is
+   * resumed. With other policies, times that are already buffered still start.
+   */
   void pause(String id);
 
   /**

@@ -626,7 +626,7 @@ public final class Workflow {
 
   /**
    * Returns whether every signal and update that has a handler has been handled, except by the
-   * calling handler. Await this condition before continuing as new, which cancels waiting handlers.
+   * calling handler. Await this condition before continuing as new if handlers change the next input.
    * The answer is recorded, so removing a call needs a version marker.
    */
   public static boolean handlersFinished() {

@@ -9,17 +9,20 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -142,6 +145,59 @@ class EveryDueTimeTest {
     cluster.advance(ofMinutes(1));
     assertThat(runs).isEqualTo(ids(ofDays(1), 1, 2, 3, 4, 5));
     assertThat(schedules.warnings()).isEmpty();
+  }
+
+  @Test
+  void aPauseHoldsTheBacklogUntilTheScheduleIsResumed() {
+    open(1, Owners.LEADER);
+    String first = ids(ofHours(1), 1).getFirst();
+    schedules.put("s", ScheduleTiming.every(ofHours(1)), billing, first, ScheduleOptions.DEFAULT);
+    cluster.advance(ofMinutes(200));
+    schedules.pause("s");
+    cluster.client().handle(first).signal("repaired", "");
+    schedules.pause("s");
+    outage(ofMinutes(1));
+    assertThat(runs).containsExactly(first);
+    assertThat(schedules.warnings()).isEmpty();
+
+    schedules.resume("s");
+    cluster.advance(ofMinutes(1));
+    assertThat(runs).isEqualTo(ids(ofHours(1), 1, 2, 3));
+  }
+
+  @Test
+  void aBackfillDuringAPauseStillRuns() {
+    open(1, Owners.LEADER);
+    putHourly(billing, ScheduleOptions.DEFAULT);
+    schedules.pause("s");
+    cluster.advance(ofMinutes(200));
+    schedules.backfill("s", MIDNIGHT.plusSeconds(60), MIDNIGHT.plus(ofMinutes(190)));
+    cluster.advance(ofMinutes(1));
+    assertThat(runs).isEqualTo(ids(ofHours(1), 1, 2, 3));
+  }
+
+  @Test
+  void aReadOfTheDueTimeThatTheScanCannotSeeIsRefused() {
+    Callable<String> injected = () -> Workflow.dueTime().orElseThrow().toString();
+    WorkflowType<String, String> hidden =
+        WorkflowType.of(
+            "hidden",
+            1,
+            String.class,
+            String.class,
+            (context, _) ->
+                context
+                    .sideEffect("bill", String.class, _ -> injected.call())
+                    .withTimeout(ofMinutes(1))
+                    .withRetry(RetryPolicy.NONE)
+                    .call());
+    cluster = VirtualCluster.of(1).startingAt(MIDNIGHT).register(hidden).open();
+    schedules = cluster.client().schedules();
+    putHourly(hidden, ScheduleOptions.DEFAULT);
+    cluster.advance(ofMinutes(61));
+
+    assertThat(cluster.describe(ids(ofHours(1), 1).getFirst()).toString())
+        .contains("cannot see, so missed due times would share one run");
   }
 
   @Test

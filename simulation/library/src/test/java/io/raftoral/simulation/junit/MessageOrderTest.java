@@ -409,12 +409,76 @@ class MessageOrderTest {
     }
   }
 
+  @Test
+  void anUpdateWaitsForTheCleanupOfCancelledCode() {
+    var type =
+        type(
+            "w",
+            (context, _) -> {
+              context.<String, String>onUpdate(
+                  "confirm", String.class, String.class, _ -> {}, _ -> "confirmed");
+              try {
+                return sleep(context, 600);
+              } finally {
+                context.shielded(() -> step(context, "release", 5));
+              }
+            });
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      var run = cluster.start(type, "w", "");
+      cluster.client().cancel("w", "stop");
+      cluster.advance(ofSeconds(2));
+
+      assertThatThrownBy(() -> run.update("confirm", String.class, ""))
+          .isInstanceOfSatisfying(
+              RefusedException.class,
+              refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED));
+      assertThat(calls).containsExactly("release");
+    }
+  }
+
   // Continue-as-new
+
+  @ParameterizedTest
+  @CsvSource({"true, false", "true, true", "false, false"})
+  void aContinuationTakesMessagesOnlyWhileAHandlerAwaitsOne(boolean approves, boolean everyNode) {
+    var type =
+        type(
+            "w",
+            (context, input) -> {
+              if (!input.isEmpty()) {
+                return context.receive("deposit", String.class);
+              }
+              AtomicBoolean approved = new AtomicBoolean();
+              context.onSignal("approve", String.class, _ -> approved.set(true));
+              context.onSignal("deposit", String.class, _ -> step(context, "lost deposit", 0));
+              context.onSignal(
+                  "refund",
+                  String.class,
+                  _ -> step(context, "refund " + context.await(approved::get, ofSeconds(60)), 90));
+              sleep(context, 5);
+              return context.continueAsNew("next");
+            });
+    Owners owners = everyNode ? Owners.EVERY_NODE : Owners.LEADER;
+    try (VirtualCluster cluster = VirtualCluster.of(3).owners(owners).register(type).open()) {
+      var run = cluster.start(type, "w", "");
+      run.signal("refund", "");
+      cluster.advance(ofSeconds(20));
+      cluster.restartAll();
+      if (approves) {
+        run.signal("approve", "");
+      } else {
+        cluster.advance(ofSeconds(60));
+      }
+      run.signal("deposit", "kept");
+
+      assertThat(run.result()).isEqualTo("kept");
+      assertThat(calls).containsExactly("refund " + approves);
+    }
+  }
 
   @ParameterizedTest
   @CsvSource({
     "sleep, main, true",
-    "timed await, main, true",
     "child, main, true",
     "sleep, handler, true",
     "sleep, handler after return, true",
@@ -438,7 +502,6 @@ class MessageOrderTest {
                   _ -> {
                     switch (wait) {
                       case "sleep" -> sleep(context, 60);
-                      case "timed await" -> context.await(() -> false, ofSeconds(60));
                       case "child" -> context.startChild(SLEEPER, "c", "60").result();
                       case "await" -> context.await(() -> false);
                       default -> context.await(closing::get);

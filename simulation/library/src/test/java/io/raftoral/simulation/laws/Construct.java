@@ -44,7 +44,7 @@ public enum Construct {
       """
       if (input.equals("run0") && !root.startsWith("update")) {
         note = "continuing " + @;
-        Workflow.continueAsNew("run1" + deposits + "+" + root);
+        continueWith("run1" + deposits + "+" + root);
       }\
       """),
 

@@ -229,10 +229,11 @@ final class Laws {
                 || isReportedAsUnfinished,
             Rule.DEPOSIT_IS_PASSED_ON_OR_REPORTED,
             id);
-        // As documented, handlers run while cleanup awaits a condition.
+        // As documented, handlers run while cleanup or a handler awaits a condition.
         require(
             run.notes().indexOf(handling) < run.notes().lastIndexOf(continuing)
-                || program.awaitsInCleanup(),
+                || program.awaitsInCleanup()
+                || program.awaitsInHandler(),
             Rule.DEPOSIT_IS_PASSED_ON,
             id);
       }
@@ -298,7 +299,7 @@ final class Laws {
         .toList()
         .reversed()
         .stream()
-        .takeWhile(entry -> !entry.value().contains("/process/"))
+        .takeWhile(entry -> !(entry.kind().equals("effect") && entry.value().startsWith("\"run")))
         .anyMatch(entry ->
             entry.kind().matches("timer-fired|child-end") || entry.name().matches("letter|.*reply.*"));
   }

@@ -92,6 +92,10 @@ public record Program(
     return awaitsInCleanup(main) || awaitsInCleanup(handler);
   }
 
+  boolean awaitsInHandler() {
+    return constructs(handler).anyMatch(Construct.AWAIT_FLAG::equals);
+  }
+
   private static boolean awaitsInCleanup(List<Statement> block) {
     return block.stream()
         .anyMatch(each ->

@@ -149,6 +149,14 @@ final class ProgramSource {
     if (change == Change.MARKER) {
       members.append("@Signal public void rename(String name) { input = name; }\n");
     }
+    if ((main + handler + members).contains("continueWith(")) {
+      // The laws also cover the engine's report of a deposit that is too late.
+      members.append(
+          """
+          @AllowNondeterminism(reason = "late deposits", rules = "replicated")
+          private void continueWith(String next) { Workflow.continueAsNew(next); }
+          """);
+    }
     // The lint refuses code that returns state which only handlers assign without waiting.
     String initialize =
         (handler.contains("plain") ? "  plain++;\n" : "")

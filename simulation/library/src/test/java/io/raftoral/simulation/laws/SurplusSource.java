@@ -37,6 +37,7 @@ final class SurplusSource {
 
     @DistributedWorkflow(name = "generated")
     @SideEffectDefaults(timeout = "%dms", notOn = Declined.class)
+    @AllowNondeterminism(reason = "the next run needs no note", rules = "replicated")
     public class Generated {
     private final Bank bank;
     @Replicated private String note = "";

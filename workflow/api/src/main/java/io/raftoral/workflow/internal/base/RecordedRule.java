@@ -135,6 +135,9 @@ public enum RecordedRule {
   /** The run waits for its handlers, as after a return. Protects their cancellation. */
   CONTINUATIONS_AWAIT_HANDLERS(Scope.JOURNAL, 11),
 
+  /** A scheduled run may read its due time only if the scheduler can see that call. */
+  VISIBLE_DUE_TIME(Scope.JOURNAL, 11),
+
   /** The arguments are matched to the entry method's parameters. Protects the recorded input. */
   MATCHED_CONTINUE_ARGUMENTS(Scope.JOURNAL, 8),
 

@@ -466,6 +466,14 @@ public record Schedule(
     return overlap == OverlapPolicy.WAIT && progress.waiting.size() >= MAX_BUFFERED;
   }
 
+  /**
+   * Whether a pause has stopped a backlog, which it then counts as blocked. Otherwise the times that
+   * are triggered or backfilled during a pause still start.
+   */
+  public boolean holdsBacklog() {
+    return progress.paused() && progress.skips().blocked() > 0;
+  }
+
   /** Returns a copy without the input, which keeps listings small. */
   public Schedule withoutInput() {
     return withInput(new byte[0]);

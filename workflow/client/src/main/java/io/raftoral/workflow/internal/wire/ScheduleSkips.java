@@ -83,7 +83,8 @@ public record ScheduleSkips(
   public static boolean isStalled(Schedule schedule) {
     Schedule.Progress progress = schedule.progress();
     long sinceMs = Math.max(progress.lastMs(), progress.started() == 0 ? schedule.createdMs() : 0);
-    return progress.skips().blocked > 0 
+    return progress.skips().blocked > 0
+        && !progress.paused()
         && (progress.passedMs() - sinceMs >= MIN_STALL_MS || schedule.hasFullBacklog());
   }
 

@@ -20,6 +20,7 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome.InboxEntry;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -239,7 +240,7 @@ public final class HandlerBranches {
         if (turn.areChildrenAwaitingConditions()) {
           cancelHandlers(main);
         } else {
-          context.waits().awaitHandlers(turn::areChildrenAwaitingConditions);
+          waitForHandlers(turn);
         }
       } catch (ContinueAsNew later) {
         latest = later;
@@ -247,6 +248,19 @@ public final class HandlerBranches {
         // The journal is full, which the next run's is not.
         cancelHandlers(main);
       }
+    }
+  }
+
+  /** Takes messages only for as long as a handler may be waiting for one. */
+  private void waitForHandlers(BranchTurn main) {
+    boolean needsMessages = main.hasChildInTimedAwait();
+    BooleanSupplier changed =
+        () -> main.areChildrenAwaitingConditions() || main.hasChildInTimedAwait() != needsMessages;
+    context.incarnation.handlerGate().setHandlerWaiting(needsMessages);
+    try {
+      context.waits().awaitHandlers(changed);
+    } finally {
+      context.incarnation.handlerGate().setHandlerWaiting(false);
     }
   }
 

@@ -8,6 +8,7 @@ import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
@@ -17,6 +18,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.internal.analysis.Initialization;
 import io.raftoral.workflow.internal.base.BulkCheckpoints;
 import io.raftoral.workflow.internal.base.RecordedRule;
+import io.raftoral.workflow.internal.bytecode.CallScanner;
 import io.raftoral.workflow.internal.engine.operation.OldRunSupport.StartMessages;
 import io.raftoral.workflow.internal.engine.replica.Branch;
 import io.raftoral.workflow.internal.engine.replica.BranchScope;
@@ -36,6 +38,7 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.payload.ArgumentFingerprints;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.payload.TypedValue;
+import io.raftoral.workflow.internal.spi.Current;
 import io.raftoral.workflow.internal.weave.RunOfFormat;
 import io.raftoral.workflow.internal.wire.CompletionToken;
 import io.raftoral.workflow.internal.wire.Result;
@@ -102,7 +105,23 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
 
   @Override
   public Optional<Instant> dueTime() {
-    return info.dueTime();
+    Optional<Instant> due = info.dueTime();
+    if (due.isPresent() && has(RecordedRule.VISIBLE_DUE_TIME) && isDueTimeHidden()) {
+      String problem =
+          "dueTime() is called by code that the scan of workflow type "
+              + info.type()
+              + " cannot see, so missed due times would share one run. Call it in the workflow's own code, and pass it on";
+      if (Current.EFFECT.isBound() || branch().scope().isNested()) {
+        throw new IllegalStateException(problem);
+      }
+      throw branch().journal().blocker().block(RunProblem.of(RunProblem.Kind.DIVERGED, problem));
+    }
+    return due;
+  }
+
+  private boolean isDueTimeHidden() {
+    WorkflowType<?, ?> type = services().capabilities().types().find(info.type(), info.version());
+    return type != null && !CallScanner.calls(type.code()).dueTime();
   }
 
   @Override

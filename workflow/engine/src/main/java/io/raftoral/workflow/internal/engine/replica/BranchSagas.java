@@ -150,6 +150,10 @@ public final class BranchSagas {
     // The finally blocks of a discarded incarnation run concurrently.
     if (!branch.cancellation().isShielded() && branch.incarnation().isAlive()) {
       ledger().onShielded(work);
+      if (branch.cancellation().hasObservedCancel()
+          && host.info().has(RecordedRule.PERSISTENT_CANCELLATION)) {
+        branch.incarnation().updateHold().begin(branch.scope());
+      }
     }
     onCleanup();
     return runWithShield(code);

@@ -206,6 +206,19 @@ public final class BranchTurn {
         .allMatch(child -> child.awaitsCondition() && child.areChildrenAwaitingConditions());
   }
 
+  /** Whether a descendant awaits a condition with a timeout. */
+  public boolean hasChildInTimedAwait() {
+    return children.stream()
+        .anyMatch(child -> child.isInTimedAwait() || child.hasChildInTimedAwait());
+  }
+
+  private boolean isInTimedAwait() {
+    return waiter != null
+        && waiter.operation() instanceof Operation.Wait wait
+        && wait.purpose() == Operation.Purpose.CONDITION
+        && wait.span().untilMs() != RunHead.NEVER;
+  }
+
   private boolean awaitsCondition() {
     return waiter != null
         && (waiter.operation() instanceof Operation.AwaitJoin

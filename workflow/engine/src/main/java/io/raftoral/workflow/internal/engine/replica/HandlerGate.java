@@ -16,10 +16,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@code continueAsNew} fixes that input, but {@code finally} blocks, compensations and open
  * handlers still run. The call therefore <i>closes</i> the gate: further messages stay in the
- * inbox, which the next run inherits. Two exceptions keep the run from hanging:
+ * inbox, which the next run inherits. Three exceptions keep the run from hanging:
  *
  * <ul>
  *   <li>Handlers start while cleanup waits for a condition, which one of them may have to fulfil.
+ *   <li>Likewise while the run's end waits for a handler that awaits a condition with a timeout.
  *   <li>The gate reopens if the code returns or waits without a shield. The engine cannot see
  *       whether an exception has replaced the continuation, and cleanup is expected to be shielded.
  * </ul>
@@ -37,6 +38,8 @@ public final class HandlerGate {
   private final AtomicLong finishedHandlers = new AtomicLong();
   private volatile String lastHandler = "";
 
+  private volatile boolean isHandlerWaiting;
+
   /** The oldest message that was last found behind the closed gate, or null. */
   private volatile @Nullable String heldMessage;
 
@@ -50,7 +53,15 @@ public final class HandlerGate {
   }
 
   public boolean isClosedFor(Branch branch) {
-    return unwinding != null && !isCleanupWaiting() && branch.path().equals(BranchPath.MAIN);
+    return unwinding != null
+        && !isCleanupWaiting()
+        && !isHandlerWaiting
+        && branch.path().equals(BranchPath.MAIN);
+  }
+
+  /** Sets whether the main branch waits for a handler that may need a message. */
+  public void setHandlerWaiting(boolean isWaiting) {
+    isHandlerWaiting = isWaiting;
   }
 
   public void setHeldMessage(@Nullable String name) {

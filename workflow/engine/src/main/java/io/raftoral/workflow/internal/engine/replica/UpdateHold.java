@@ -11,6 +11,7 @@ import java.util.Set;
  * <ul>
  *   <li>from the start of a saga's compensation until its code carries on, which is when it waits
  *       or opens a saga outside a shield. If the run ends first, they are refused;
+ *   <li>likewise from the start of cancelled code's shielded cleanup;
  *   <li>while a decided join waits for its cancelled branches.
  * </ul>
  *

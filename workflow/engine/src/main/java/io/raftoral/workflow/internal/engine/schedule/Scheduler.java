@@ -146,6 +146,7 @@ public final class Scheduler {
     if (schedule != null
         && schedule.overlap() == OverlapPolicy.WAIT
         && schedule.queue() != null
+        && !schedule.holdsBacklog()
         && !schedule.progress().waiting().isEmpty()) {
       queueRetries.put(id, new QueueRetry(clock.nowMs() + RETRY_MS, RETRY_MS));
     } else {

@@ -427,15 +427,56 @@ public final class StateLint {
   }
 
   private void checkContinueAsNew() {
+    if (rules.any(Kind.HANDLERS_FINISHED)) {
+      return;
+    }
     boolean handlersWait =
         rules.select(each -> each.context().isHandler()).anyMatch(each -> each.kind() == Kind.WAIT);
-    if (handlersWait && !rules.any(Kind.HANDLERS_FINISHED)) {
-      report(
-          Rule.SHARED_STATE,
-          rules.select(each -> each.kind() == Kind.CONTINUE_AS_NEW),
-          each -> each.what() + " while a handler may be waiting",
-          "the next run's input lacks what that handler still changes; first call Workflow.await(() -> Workflow.handlersFinished())");
+    for (StateEvent call : rules.select(each -> each.kind() == Kind.CONTINUE_AS_NEW).toList()) {
+      boolean losesState = call.context().role() != Role.UPDATE && losesChanges(call);
+      if (losesState || handlersWait) {
+        report(
+            losesState ? Rule.REPLICATED : Rule.SHARED_STATE,
+            Stream.of(call),
+            each -> each.what() + " while a handler may be waiting",
+            "the next run's input lacks what handlers still change; first call Workflow.await(() -> Workflow.handlersFinished())");
+      }
     }
+  }
+
+  /** Whether a handler can change state that the workflow needs after this continuation. */
+  private boolean losesChanges(StateEvent call) {
+    String entry = call.context().entry();
+    List<StateEvent> reads =
+        rules
+            .select(each -> each.context().entry().equals(entry))
+            .takeWhile(each -> !each.equals(call))
+            .filter(each -> each.kind() == Kind.READ || each.yields())
+            .toList();
+    List<StateEvent> others =
+        rules
+            .select(each -> each.context().isHandler() && !each.context().entry().equals(entry))
+            .toList();
+    // While a handler awaits a condition, the ending run takes all messages.
+    boolean takesMessages =
+        others.stream().anyMatch(each -> each.kind() == Kind.WAIT && each.what().contains("await("));
+    Set<Target> needed =
+        reads.reversed().stream()
+            .takeWhile(each -> takesMessages || !each.yields())
+            .filter(each -> !each.yields())
+            .map(StateEvent::target)
+            .collect(Collectors.toSet());
+    Set<String> paused = new HashSet<>();
+    for (StateEvent each : others) {
+      if (each.yields()) {
+        paused.add(each.context().entry());
+      } else if (each.changes()
+          && needed.contains(each.target())
+          && (takesMessages || paused.contains(each.context().entry()))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void report(

@@ -221,15 +221,20 @@ final class ScheduleState {
       return;
     }
     switch (c.action()) {
-      case PAUSE ->
-          put(
-              schedule,
-              schedule.with(
-                  progress.pause(true).due(Schedule.NEVER).withSkips(ScheduleSkips.NONE)));
+      case PAUSE -> {
+        long backlog = waits(schedule) ? progress.waiting().size() : 0;
+        ScheduleSkips skips =
+            ScheduleSkips.NONE.withBlocked(progress.paused() ? progress.skips().blocked() : backlog);
+        put(schedule, schedule.with(progress.pause(true).due(Schedule.NEVER).withSkips(skips)));
+      }
       case RESUME -> {
         if (progress.paused()) {
           Schedule.Progress resumed = progress.pause(false).due(c.nextMs()).versioned(c.version());
-          put(schedule, schedule.with(withLastDueTime(resumed, c.timeMs())));
+          Schedule updated = schedule.with(withLastDueTime(resumed, c.timeMs()));
+          if (schedule.holdsBacklog()) {
+            updated = startBuffered(withSkips(updated, resumed.skips().withBlocked(0)));
+          }
+          put(schedule, updated);
         }
       }
       case DELETE -> remove(schedule);
@@ -589,6 +594,9 @@ final class ScheduleState {
   }
 
   private Schedule startBuffered(Schedule schedule) {
+    if (schedule.holdsBacklog()) {
+      return schedule;
+    }
     Schedule updated = schedule;
     // A due time whose workflow ID is in use starts nothing, and must not block later ones.
     while (!updated.progress().waiting().isEmpty() && isFree(updated)) {
