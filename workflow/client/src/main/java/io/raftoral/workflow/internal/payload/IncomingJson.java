@@ -31,12 +31,12 @@ public final class IncomingJson {
    * Checks an input, a message or an argument. JSON that cannot be decoded is left to the decoder.
    *
    * @throws PayloadException if a property is misspelled, contradicts a computed field, would be
-   *     truncated, or is a time in another unit
+   *     truncated, is a time in another unit, or is an empty string that would become null
    */
   public static void check(String what, Type type, byte[] json) {
     try {
       Contents contents = CONTENTS.computeIfAbsent(type, IncomingJson::contentsOf);
-      if (!contents.hasBeansOrTimes) {
+      if (!contents.hasBeansOrTimes && (type == String.class || !hasBlankString(json))) {
         return;
       }
       Object tree = JsonTrees.parse(json);
@@ -70,6 +70,18 @@ public final class IncomingJson {
         }
       }
     }
+  }
+
+  /** May also be true for other JSON. */
+  private static boolean hasBlankString(byte[] json) {
+    byte last = 0;
+    for (byte each : json) {
+      if (each == '"' && last == '"') {
+        return true;
+      }
+      last = each == ' ' ? last : each;
+    }
+    return false;
   }
 
   private static Contents contentsOf(Type type) {

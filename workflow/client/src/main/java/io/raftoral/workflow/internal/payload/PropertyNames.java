@@ -96,6 +96,8 @@ final class PropertyNames {
         blank &= visit(type.getContentType(), element);
       }
       return blank;
+    } else if (json instanceof String text && text.isBlank()) {
+      checkBlank(type, text);
     } else if (NumericTimes.appliesTo(type)) {
       NumericTimes.check(what, type, json);
     } else if (object != null) {
@@ -105,6 +107,26 @@ final class PropertyNames {
       }
     }
     return false;
+  }
+
+  /** Jackson reads a blank string as null for a number, a time or a UUID. */
+  private void checkBlank(JavaType type, String text) {
+    Class<?> raw = type.getRawClass();
+    if (raw != String.class && raw != Void.class && RoundTripCheck.isPlatform(raw) && isReadAsNull(raw, text)) {
+      throw new PayloadException(
+          what
+              + " has an empty string for a value of type "
+              + raw.getSimpleName()
+              + ", which would be read as null. Send a value, or null");
+    }
+  }
+
+  private static boolean isReadAsNull(Class<?> type, String text) {
+    try {
+      return Payloads.ofRequests().decode("a value", type, JsonTrees.write(text)) == null;
+    } catch (PayloadException reportedByDecoding) {
+      return false;
+    }
   }
 
   /**
