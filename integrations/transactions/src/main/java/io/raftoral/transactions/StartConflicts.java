@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.internal.payload.Envelopes;
+import io.raftoral.workflow.internal.payload.MessageHash;
 import io.raftoral.workflow.internal.payload.Payloads;
 import io.raftoral.workflow.internal.wire.Request;
 import java.sql.Connection;
@@ -51,7 +52,10 @@ final class StartConflicts {
 
   private static boolean differs(Envelopes envelopes, String stored, String input) {
     try {
-      return !Objects.equals(parse(envelopes.open("an input", stored)), parse(input));
+      String json = envelopes.open("an input", stored);
+      // JSON does not show which arrays are sets, so only the cluster can judge their order.
+      return MessageHash.of(json.getBytes(UTF_8)).differsFrom(MessageHash.of(input.getBytes(UTF_8)))
+          && !Objects.equals(parse(json), parse(input));
     } catch (PayloadException unreadable) {
       return false;
     }

@@ -266,8 +266,10 @@ public final class StartDispatcher implements AutoCloseable {
   /** Sends rows that are due; returns whether there may be more. */
   private boolean dispatch(Connection connection) throws SQLException {
     StartOutbox.Filter ownRows = StartOutbox.dispatchable(lookup.cluster());
-    List<SendResult> results =
-        sendAll(StartTable.due(connection, ownRows, BATCH_SIZE, outbox.nowMs()));
+    List<StartTable.Row> rows = StartTable.due(connection, ownRows, BATCH_SIZE, outbox.nowMs());
+    List<StartTable.Row> laterStarts = new ArrayList<>(StartTable.startsOfSignals(connection, ownRows, rows));
+    laterStarts.removeAll(rows);
+    List<SendResult> results = sendAll(rows, laterStarts);
     List<SendResult> started = new ArrayList<>();
     boolean hasFailed = false;
     for (SendResult result : results) {
@@ -295,7 +297,7 @@ public final class StartDispatcher implements AutoCloseable {
   }
 
   /** Sends the rows of each workflow in order, and those of different workflows in parallel. */
-  private List<SendResult> sendAll(List<StartTable.Row> rows) {
+  private List<SendResult> sendAll(List<StartTable.Row> rows, List<StartTable.Row> laterStarts) {
     // Runs at most once, and only for a batch that reuses an ID.
     FutureTask<Long> firstLostRun = new FutureTask<>(this::firstLostRun);
     List<Future<List<SendResult>>> sent = new ArrayList<>();
@@ -303,32 +305,44 @@ public final class StartDispatcher implements AutoCloseable {
     for (List<StartTable.Row> ofWorkflow :
         rows.stream().collect(Collectors.groupingBy(StartTable.Row::workflowId)).values()) {
       if (simulation != null) {
-        results.addAll(sendInOrder(ofWorkflow, firstLostRun));
+        results.addAll(sendInOrder(ofWorkflow, laterStarts, firstLostRun));
       } else {
         sent.add(
             senders.submit(() ->
                 ScopedValue.where(OutboxGate.BYPASS, true)
-                    .call(() -> sendInOrder(ofWorkflow, firstLostRun))));
+                    .call(() -> sendInOrder(ofWorkflow, laterStarts, firstLostRun))));
       }
     }
     sent.forEach(each -> results.addAll(awaitResult(each)));
     return results;
   }
 
-  /** Stops at a row that will be retried. Only a start passes the signals that wait for it. */
-  private List<SendResult> sendInOrder(List<StartTable.Row> rows, FutureTask<Long> firstLostRun) {
+  /**
+   * Stops at a row that will be retried. Only a start passes the signals that wait for it.
+   *
+   * @param laterStarts the starts beyond the batch, which are sent only for such signals
+   */
+  private List<SendResult> sendInOrder(List<StartTable.Row> rows, List<StartTable.Row> laterStarts, FutureTask<Long> firstLostRun) {
+    String id = rows.getFirst().workflowId();
+    List<StartTable.Row> starts = new ArrayList<>(rows);
+    starts.addAll(laterStarts);
+    starts.removeIf(each -> each.isSignal() || !each.workflowId().equals(id));
     List<SendResult> results = new ArrayList<>();
     List<StartTable.Row> unsent = new ArrayList<>(rows);
     while (!unsent.isEmpty() && (results.isEmpty() || !results.getLast().isRetried())) {
       StartTable.Row row = unsent.removeFirst();
       SendResult result = send(row, firstLostRun);
-      StartTable.Row start =
-          row.isSignal() && result.isUnknown()
-              ? unsent.stream().filter(each -> !each.isSignal()).findFirst().orElse(null)
-              : null;
-      if (start == null) {
+      starts.remove(row);
+      if (!row.isSignal() || starts.isEmpty()) {
         results.add(result);
+      } else if (!result.isUnknown()) {
+        results.add(result);
+        if (result.isRetried()) {
+          // Otherwise the start would make the signal due again at once.
+          results.add(new SendResult(starts.getFirst(), 0, result.problem()));
+        }
       } else {
+        StartTable.Row start = starts.removeFirst();
         unsent.remove(start);
         results.add(send(start, firstLostRun));
         if (results.getLast().isRetried()) {

@@ -18,12 +18,12 @@ final class StartOutbox {
   private static final int MAX_RECENT_WRITES = 10_000;
 
   /** A SQL condition on either outbox table, with its parameters. */
-  record Filter(String sql, List<String> parameters) {
+  record Filter(String sql, List<?> parameters) {
     static final Filter ALL = new Filter("1 = 1", List.of());
 
-    Filter and(String condition, List<String> more) {
+    Filter and(String condition, List<?> more) {
       return new Filter(
-          sql + " AND " + condition, Stream.concat(parameters.stream(), more.stream()).toList());
+          sql + " AND " + condition, Stream.<Object>concat(parameters.stream(), more.stream()).toList());
     }
 
     Filter failed() {

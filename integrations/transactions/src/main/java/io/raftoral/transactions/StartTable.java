@@ -267,23 +267,24 @@ final class StartTable {
   static List<Row> due(Connection connection, StartOutbox.Filter filter, int limit, long nowMs)
       throws SQLException {
     Map<String, Row> firstRows = new HashMap<>();
+    StartOutbox.Filter first = filter;
     for (Table table : Table.values()) {
-      StringBuilder sql = new StringBuilder(table.select + " r WHERE due_ms <= ? AND ");
-      List<Object> parameters = new ArrayList<>(List.of(nowMs));
-      for (Table other : Table.values()) {
-        sql.append("NOT EXISTS (SELECT 1 FROM ")
-            .append(other.sql)
-            .append(" e WHERE e.workflow_id = r.workflow_id AND e.inserted <= r.inserted")
-            .append(" AND (e.inserted < r.inserted OR e.id < r.id) AND e.failed_ms IS NULL AND ")
-            .append(filter.sql())
-            .append(") AND ");
-        parameters.addAll(filter.parameters());
-      }
-      sql.append(filter.sql()).append(" ORDER BY due_ms LIMIT ").append(limit).append(LOCK);
-      parameters.addAll(filter.parameters());
-      select(connection, sql.toString(), parameters, StartTable::row)
+      first = first.and(noEarlierRow(table, filter), filter.parameters());
+    }
+    String order = " ORDER BY due_ms LIMIT " + limit;
+    for (Table table : Table.values()) {
+      lock(connection, table, first.and("due_ms <= ?", List.of(nowMs)), order)
           .forEach(row -> firstRows.put(row.id(), row));
     }
+    // A postponed signal may be waiting for a start that is due.
+    StartOutbox.Filter awaitsStart =
+        first.and(
+            "due_ms > ? AND due_ms < ? AND ? >= (SELECT max(s.due_ms) FROM raftoral_starts s"
+                + " WHERE s.workflow_id = r.workflow_id AND s.failed_ms IS NULL AND "
+                + filter.sql()
+                + ")",
+            concat(List.of(nowMs, NEVER, nowMs), filter.parameters()));
+    lock(connection, Table.SIGNALS, awaitsStart, order).forEach(row -> firstRows.put(row.id(), row));
     List<String> workflowIds = firstRows.values().stream().map(Row::workflowId).toList();
     List<Row> rows = new ArrayList<>();
     Set<String> interrupted = new HashSet<>();
@@ -299,6 +300,36 @@ final class StartTable {
       }
     }
     return rows;
+  }
+
+  /** Locks the first pending start of each signal's workflow, however many rows precede it. */
+  static List<Row> startsOfSignals(Connection connection, StartOutbox.Filter filter, List<Row> rows)
+      throws SQLException {
+    List<String> ids = rows.stream().filter(Row::isSignal).map(Row::workflowId).distinct().toList();
+    if (ids.isEmpty()) {
+      return List.of();
+    }
+    StartOutbox.Filter starts =
+        filter
+            .and("failed_ms IS NULL AND workflow_id IN (?" + ", ?".repeat(ids.size() - 1) + ")", ids)
+            .and(noEarlierRow(Table.STARTS, filter), filter.parameters());
+    return lock(connection, Table.STARTS, starts, "");
+  }
+
+  private static String noEarlierRow(Table table, StartOutbox.Filter filter) {
+    return "NOT EXISTS (SELECT 1 FROM "
+        + table.sql
+        + " e WHERE e.workflow_id = r.workflow_id AND e.inserted <= r.inserted"
+        + " AND (e.inserted < r.inserted OR e.id < r.id) AND e.failed_ms IS NULL AND "
+        + filter.sql()
+        + ")";
+  }
+
+  private static List<Row> lock(
+      Connection connection, Table table, StartOutbox.Filter filter, String order)
+      throws SQLException {
+    String sql = table.select + " r WHERE " + filter.sql() + order + LOCK;
+    return select(connection, sql, filter.parameters(), StartTable::row);
   }
 
   /** Returns the first pending rows of some workflows, in the order of their insertion. */

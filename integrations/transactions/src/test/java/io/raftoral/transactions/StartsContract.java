@@ -60,6 +60,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -714,6 +715,31 @@ abstract class StartsContract {
       database.execute("UPDATE raftoral_signals SET due_ms = 1");
     }
     assertThat(dispatchAndCollect(id)).isEqualTo("[0, 1, 2]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2,false", "45,false", "45,true"})
+  void postponedSignalsDoNotDelayTheirStart(int count, boolean isRunning) {
+    String id = "awaited-" + count + "-" + isRunning;
+    if (isRunning) {
+      client.start(COLLECT, id, "");
+    }
+    List<Integer> numbers = new ArrayList<>(IntStream.range(0, count).boxed().toList());
+    commit(() -> numbers.forEach(each -> transactions.signal(id, "number", each.toString())));
+    database.execute(
+        "UPDATE raftoral_signals SET due_ms = due_ms + 3600000 WHERE options LIKE '%\"signalJson\":\"0\"%'");
+    assertThat(database.number("SELECT max(due_ms - created_ms) FROM raftoral_signals")).isPositive();
+    enqueue(id, List.of(signal(99)));
+    numbers.add(isRunning ? count : 0, 99);
+    assertThat(dispatchAndCollect(id)).isEqualTo(numbers.toString());
+  }
+
+  @Test
+  void aPendingStartMayBeRepeatedWithItsSetInAnotherOrder() {
+    commit(() -> transactions.start("tagged", "tags", "{\"tags\":[\"a\",\"b\"]}"));
+    commit(() -> transactions.start("tagged", "tags", "{\"tags\":[\"b\",\"a\"]}"));
+    assertThatThrownBy(() -> commit(() -> transactions.start("tagged", "tags", "{\"tags\":[\"a\",\"c\"]}")))
+        .hasMessageContaining("another type or input");
   }
 
   @Test
