@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The provider responded, but the response must not be recorded as the model's answer. The attempt
  * fails, and the tokens that the response reports still count against the budgets.
  */
-public final class UnusableAnswerException extends RuntimeException {
+public sealed class UnusableAnswerException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /** Finish reasons for output that a token limit or a content filter cut off. */
@@ -41,12 +41,19 @@ public final class UnusableAnswerException extends RuntimeException {
           "malformed_response");
 
   private final transient ModelAnswer answer;
-  private final boolean retryable;
 
-  private UnusableAnswerException(ModelAnswer answer, String problem, boolean retryable) {
+  /** The engine knows this name, and does not retry a side effect that fails because of it. */
+  private static final class Final extends UnusableAnswerException {
+    private static final long serialVersionUID = 1L;
+
+    Final(ModelAnswer answer, String problem) {
+      super(answer, problem);
+    }
+  }
+
+  private UnusableAnswerException(ModelAnswer answer, String problem) {
     super("the response of model " + answer.displayName() + " " + problem);
     this.answer = answer;
-    this.retryable = retryable;
   }
 
   /**
@@ -55,7 +62,7 @@ public final class UnusableAnswerException extends RuntimeException {
    * @param problem completes the sentence "the response of model X …"
    */
   public static UnusableAnswerException nonRetryable(ModelAnswer answer, String problem) {
-    return new UnusableAnswerException(answer, problem, false);
+    return new Final(answer, problem);
   }
 
   /** Checks the answer to a request without a token limit. */
@@ -75,22 +82,21 @@ public final class UnusableAnswerException extends RuntimeException {
    */
   public static ModelAnswer requireComplete(ModelAnswer answer, boolean streamed, boolean hasTokenLimit) {
     if (answer.messages().isEmpty()) {
-      throw new UnusableAnswerException(answer, "has no choices", true);
+      throw new UnusableAnswerException(answer, "has no choices");
     }
     for (ModelAnswer.Message message : answer.messages()) {
       String finish =
           message.finish() == null ? "" : message.finish().strip().toLowerCase(Locale.ROOT);
       if (streamed && finish.isEmpty()) {
         throw new UnusableAnswerException(
-            answer, "is truncated: the stream ended without a finish reason", true);
+            answer, "is truncated: the stream ended without a finish reason");
       }
       // LangChain4j reports all provider failures as OTHER.
       if (FAILED.contains(finish)
           || (finish.equals("other") && isEmpty(message.text()) && message.tools().isEmpty())) {
         throw new UnusableAnswerException(
             answer,
-            "is incomplete: the provider ended it with finish reason " + message.finish(),
-            true);
+            "is incomplete: the provider ended it with finish reason " + message.finish());
       }
       if (CUT_OFF.contains(finish)) {
         if (!message.tools().isEmpty()) {
@@ -123,6 +129,6 @@ public final class UnusableAnswerException extends RuntimeException {
   }
 
   boolean retryable() {
-    return retryable;
+    return !(this instanceof Final);
   }
 }

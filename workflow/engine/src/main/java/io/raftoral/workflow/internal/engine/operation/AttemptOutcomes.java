@@ -301,8 +301,9 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     try (WorkflowLog.MdcScope _ =
         WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
       Result.Failure failure = context.logFailure(options.name(), attempt.description(), thrown);
-      // Another attempt would repeat the part of the work that may have taken effect.
-      return thrown instanceof OutcomeUnknownException
+      // Another attempt would repeat the part of the work that may have taken effect, or pay
+      // for the same answer.
+      return thrown instanceof OutcomeUnknownException || rules.factsOf(failure).isFinalModelAnswer()
           ? RetryRules.markNonRetryable(failure, "")
           : failure;
     }

@@ -51,6 +51,8 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
           "\\S*(NoHttpResponse|ConnectionClosed|PrematureClose|ClosedChannel|ConnectionReset"
               + "|BrokenPipe|RemoteDisconnected)\\w*: |\\S+: (Connection reset|Broken pipe)");
 
+  private static final String FINAL_MODEL_ANSWER = "io.raftoral.agents.UnusableAnswerException$Final";
+
   private static final List<String> FUTURE_WRAPPERS =
       List.of(CompletionException.class.getName(), ExecutionException.class.getName());
 
@@ -154,6 +156,11 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
   /** Whether the service has refused the request, as opposed to the network or the engine. */
   boolean isAnswer() {
     return isRejection() && !hasIoCause() && !isLostReply() && !failure.isA(RetryRules.NO_EFFECT);
+  }
+
+  /** Whether a model's answer, such as a cut-off one, is unusable, and the step would retry it. */
+  boolean isFinalModelAnswer() {
+    return !decidesRetry() && causes().anyMatch(each -> each.type().equals(FINAL_MODEL_ANSWER));
   }
 
   boolean isPoll() {
