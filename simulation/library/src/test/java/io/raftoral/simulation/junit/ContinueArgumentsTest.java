@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +35,16 @@ class ContinueArgumentsTest {
       return switch (form) {
         case "array" -> Workflow.continueAsNew(new Object[] {2, form}, options);
         case "options" -> Workflow.continueAsNew(2, form, options);
-        case "null" -> Workflow.continueAsNew(2, null);
-        default -> Workflow.continueAsNew(2, form, "surplus");
+        default -> Workflow.continueAsNew(2, null);
       };
+    }
+  }
+
+  @DistributedWorkflow
+  @AllowNondeterminism(reason = "reaches the check at run time", rules = "value")
+  static class Surplus {
+    public String run(int round, String form) {
+      return Workflow.continueAsNew(round + 1, form, "surplus");
     }
   }
 
@@ -63,8 +71,8 @@ class ContinueArgumentsTest {
 
   @Test
   void aWrongNumberOfArgumentsIsExplained() {
-    try (VirtualCluster cluster = open()) {
-      assertThatThrownBy(() -> cluster.client().start(Parent::run, "p", 1, "more").result())
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(Surplus.class).open()) {
+      assertThatThrownBy(() -> cluster.client().start(Surplus::run, "p", 1, "more").result())
           .hasMessageContaining("3 arguments, but its entry method has 2 parameters");
     }
   }
