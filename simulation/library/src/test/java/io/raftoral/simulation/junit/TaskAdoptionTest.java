@@ -517,10 +517,12 @@ class TaskAdoptionTest {
   }
 
   private SimulatedRun<String> startSaga(String input, int waitSeconds) {
-    return startSaga(input, step -> step.withCancellationWait(Duration.ofSeconds(waitSeconds)));
+    return startSaga(input, step -> step.withCancellationWait(Duration.ofSeconds(waitSeconds)), true);
   }
 
-  private SimulatedRun<String> startSaga(String input, UnaryOperator<Effect<String>> options) {
+  /** A cancellation during a saga's last step comes too late if that step returns. */
+  private SimulatedRun<String> startSaga(
+      String input, UnaryOperator<Effect<String>> options, boolean isLastStep) {
     open((context, _) ->
         context.saga(saga -> {
           saga.compensateWith(() ->
@@ -534,7 +536,11 @@ class TaskAdoptionTest {
                       .sideEffect("render", String.class, _ -> work(input, 60_000))
                       .withTimeout(Duration.ofHours(1))
                   : context.task(RENDER, input);
-          return options.apply(step).call();
+          String result = options.apply(step).call();
+          if (!isLastStep) {
+            context.sleep(Duration.ofSeconds(1));
+          }
+          return result;
         }));
     startWorker(60_000);
     var run = start(input);
@@ -580,7 +586,8 @@ class TaskAdoptionTest {
   @ParameterizedTest
   @ValueSource(strings = {"local", "task", "failover"})
   void aStepThatFinishesOnCancelPrecedesItsCompensation(String kind) {
-    var run = startSaga(kind, step -> step.withTimeout(Duration.ofMinutes(2)).withFinishOnCancel());
+    var run =
+        startSaga(kind, step -> step.withTimeout(Duration.ofMinutes(2)).withFinishOnCancel(), false);
     // A task can be adopted once it has run for a second.
     runForMs(1_500);
     if (kind.equals("failover")) {

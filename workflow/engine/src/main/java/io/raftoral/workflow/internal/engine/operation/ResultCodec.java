@@ -214,9 +214,13 @@ final class ResultCodec<T extends @Nullable Object> {
     try {
       return read(value);
     } catch (PayloadException unreadable) {
+      String reason = String.valueOf(unreadable.getMessage());
+      if (fromWorker && reason.contains("] instead of [")) {
+        reason +=
+            "; if the worker's properties are not needed, annotate the class with @JsonIgnoreProperties(ignoreUnknown = true)";
+      }
       UnreadableHistory history =
-          new UnreadableHistory(
-              context, "the result of " + kind + " " + name, unreadable.getMessage());
+          new UnreadableHistory(context, "the result of " + kind + " " + name, reason);
       if (context.has(RecordedRule.READABLE_RESULTS)) {
         throw history.block();
       }

@@ -111,7 +111,7 @@ final class ContinueArguments {
   }
 
   private @Nullable String mismatch(InvokeInstruction call, int end, List<ClassDesc> parameters) {
-    List<ClassDesc> arguments = arguments(call, end);
+    List<ClassDesc> arguments = arguments(call, end, parameters);
     int count = arguments.size();
     if (count == parameters.size()) {
       for (int i = 0; i < count; i++) {
@@ -134,7 +134,7 @@ final class ContinueArguments {
   }
 
   /** Returns the types of the arguments without the options; empty if their number is unknown. */
-  private List<ClassDesc> arguments(InvokeInstruction call, int end) {
+  private List<ClassDesc> arguments(InvokeInstruction call, int end, List<ClassDesc> parameters) {
     at = end;
     int declared = call.typeSymbol().parameterCount();
     List<ClassDesc> types = new ArrayList<>();
@@ -154,7 +154,10 @@ final class ContinueArguments {
     for (int i = 0; i < Math.min(2, declared); i++) {
       types.addFirst(expression());
     }
-    if (types.getLast().equals(OPTIONS) || declared == 2 && !types.getLast().equals(NULL)) {
+    boolean declaresOptions =
+        types.size() == parameters.size() && parameters.getLast().equals(OPTIONS);
+    if (types.getLast().equals(OPTIONS) && !declaresOptions
+        || declared == 2 && !types.getLast().equals(NULL)) {
       types.removeLast();
     }
     return List.copyOf(types);
