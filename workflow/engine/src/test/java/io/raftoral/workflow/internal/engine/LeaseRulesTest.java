@@ -218,26 +218,26 @@ class LeaseRulesTest {
   }
 
   @Test
-  void aClosingNodeFinishesAtMostOnceEffectsAndStartsOnlyRepeatableOnes() {
+  void aClosingNodeFinishesAtMostOnceEffectsAndStartsNoStepThatMayOutlastIt() {
     TestCluster cluster = program.on(3);
     cluster.elect(1);
     cluster.settle();
     cluster.world.block();
     cluster.submit("program", "once", "\"m\"");
     cluster.settle();
-    assertThat(cluster.engine(1).tryDrain()).isFalse();
+    assertThat(cluster.engine(1).tryDrain(20_000)).isFalse();
 
     cluster.submit("program", "late", "\"m\"");
     cluster.submit("program", "other", "\"l\"");
     cluster.settle();
-    assertThat(callingWorkflowIds(cluster)).containsExactly("once", "other");
+    assertThat(callingWorkflowIds(cluster)).containsExactly("once");
 
     cluster.world.unblock();
     cluster.settle();
     assertThat(cluster.engine(1).tryDrain()).isTrue();
     cluster.elect(2);
     cluster.settle();
-    assertThat(callingWorkflowIds(cluster)).containsExactly("once", "other", "late");
+    assertThat(callingWorkflowIds(cluster)).containsExactlyInAnyOrder("once", "other", "late");
     assertThat(cluster.describe(2, "once").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 

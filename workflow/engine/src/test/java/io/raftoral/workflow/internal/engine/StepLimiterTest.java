@@ -20,7 +20,7 @@ class StepLimiterTest {
   private static final long NEVER = 1_000_000_000;
 
   private final SteppedRuntime runtime = new SteppedRuntime();
-  private final StepLimiter limiter = new StepLimiter(runtime, () -> MAX_CALLS);
+  private final StepLimiter limiter = new StepLimiter(runtime, () -> MAX_CALLS, _ -> {});
   private final SplittableRandom random = new SplittableRandom(1);
   private int running;
   private int mostRunning;

@@ -23,12 +23,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -332,9 +334,10 @@ class StepLoadTest extends QueueScenarios {
   @CsvSource({"12000, 0", "600000, 1"})
   void shortStepsKeepStartingWhileADrainWaitsForALongOne(long longMs, int interruptions) {
     TestCluster testCluster = stepsOfGivenLength();
+    testCluster.submit("w", "measured", "\"20\"");
+    testCluster.advance(500);
     testCluster.submit("w", "long", "\"" + longMs + "\"");
     testCluster.advance(100);
-    testCluster.submit("w", "first", "\"20\"");
 
     int[] polls = {0};
     long tookMs =
@@ -350,6 +353,135 @@ class StepLoadTest extends QueueScenarios {
     assertThat(tookMs).isBetween(Math.min(20_000, longMs - 100), Math.min(20_000, longMs + 200));
     assertThat(status(testCluster, "w20")).isEqualTo(RunStatus.COMPLETED);
     assertThat(interrupted).isEqualTo(interruptions);
+  }
+
+  /** The input "order" calls the given step, and a number is the duration of another one. */
+  private TestCluster ordersWith(Function<WorkflowContext, Effect<String>> step) {
+    return cluster(
+        3,
+        64 << 20,
+        (context, input) ->
+            input.equals("order")
+                ? step.apply(context).call()
+                : lasting(context, "long", Long.parseLong(input)).call());
+  }
+
+  /** Drains for 20 s during a step of 15 s. The run "late" starts after the given time. */
+  private static void drainWithAnOrderAfter(TestCluster testCluster, long arrivalMs) {
+    testCluster.submit("w", "long", "\"15000\"");
+    testCluster.advance(100);
+    int[] polls = {0};
+    var _ =
+        drain(
+            testCluster,
+            20_000,
+            () -> {
+              if (polls[0]++ == arrivalMs / 50) {
+                testCluster.submit("w", "late", "\"order\"");
+              }
+            });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aDrainUsesUpNoTotalTimeout(Delivery delivery) {
+    TestCluster testCluster =
+        ordersWith(context ->
+            lasting(context, "call", 4_000)
+                .withDelivery(delivery)
+                .withTotalTimeout(Duration.ofSeconds(10)));
+    testCluster.submit("w", "measured", "\"order\"");
+    testCluster.advance(5_000);
+    drainWithAnOrderAfter(testCluster, 1_000);
+    assertThat(begun).doesNotContain("late");
+
+    testCluster.elect(2);
+    testCluster.advance(5_000);
+    assertThat(status(testCluster, "late")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(begun).containsOnlyOnce("late");
+    assertReplicasAgree(testCluster);
+  }
+
+  @ParameterizedTest(name = "sent before the failover: {0}, in a branch: {1}")
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void theTotalTimeoutOfAThrottledStepStartsWhenAnyOwnerSendsIt(boolean isSent, boolean forks) {
+    TestCluster testCluster =
+        cluster(
+            3,
+            SMALL_BUDGET_BYTES,
+            (context, input) -> {
+              if (input.isEmpty()) {
+                return hanging(context).call();
+              }
+              Callable<String> step =
+                  lasting(context, "call", 8_000).withTotalTimeout(Duration.ofSeconds(10))::call;
+              return forks ? context.all(List.of(step)).getFirst() : step.call();
+            });
+    List<String> ids = submit(testCluster, LIMIT);
+    testCluster.submit("w", "late", "\"late\"");
+    testCluster.advance(15_000);
+    assertThat(activities(testCluster, "late")).contains("throttled");
+    // The next leader has nothing to throttle.
+    ids.subList(isSent ? 0 : LIMIT, LIMIT).forEach(id -> end(testCluster, id, true));
+    testCluster.advance(500);
+    assertThat(begun.contains("late")).isEqualTo(isSent);
+    testCluster.crash(1);
+    isUp = true;
+    testCluster.elect(2);
+    testCluster.advance(12_000);
+
+    assertThat(begun).containsOnlyOnce("late");
+    assertThat(status(testCluster, "late"))
+        .isEqualTo(isSent ? RunStatus.FAILED : RunStatus.COMPLETED);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aDrainStartsStepsThatAreKnownToBeShort(Delivery delivery) {
+    TestCluster testCluster =
+        ordersWith(context -> lasting(context, "call", 200).withDelivery(delivery));
+    testCluster.submit("w", "measured", "\"order\"");
+    testCluster.advance(1_000);
+    drainWithAnOrderAfter(testCluster, 0);
+
+    assertThat(status(testCluster, "late")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(interrupted).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8000, 3600, false", "8000, 15, false", "1000, 3600, false", "1000, 15, true"})
+  void aDrainStartsAnUnmeasuredStepOnlyIfItsTimeoutFits(
+      long arrivalMs, long timeoutSeconds, boolean starts) {
+    TestCluster testCluster =
+        ordersWith(context ->
+            lasting(context, "call", 14_000).withTimeout(Duration.ofSeconds(timeoutSeconds)));
+    drainWithAnOrderAfter(testCluster, arrivalMs);
+    assertThat(begun.contains("late")).isEqualTo(starts);
+
+    testCluster.elect(2);
+    testCluster.advance(15_000);
+    assertThat(status(testCluster, "late")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(begun).containsOnlyOnce("late");
+  }
+
+  @Test
+  void aBacklogBehindHangingCallsLeavesMemoryForOtherSteps() {
+    TestCluster testCluster =
+        cluster(
+            1,
+            24 << 20,
+            (context, input) ->
+                input.isEmpty() ? hanging(context).call() : lasting(context, "other", 1).call());
+    var _ = submit(testCluster, 450);
+    testCluster.advance(5_000);
+    assertThat(begun).hasSizeBetween(390, 410);
+    IntStream.range(0, 3_000).forEach(i -> testCluster.submit("w", "more" + i, "\"\""));
+    testCluster.advance(5_000);
+
+    testCluster.submit("w", "other", "\"other\"");
+    testCluster.advance(100);
+    assertThat(status(testCluster, "other")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(testCluster.engine(1).status().memory().usedBytes()).isLessThan(27 << 20);
   }
 
   static Stream<Arguments> failures() {

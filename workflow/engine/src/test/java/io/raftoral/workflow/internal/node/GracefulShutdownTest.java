@@ -32,7 +32,7 @@ class GracefulShutdownTest {
           (context, whom) ->
               context
                   .sideEffect("greet", String.class, effect -> "hello " + whom)
-                  .withTimeout(Duration.ofMinutes(10))
+                  .withTimeout(TestCluster.MAX_WAIT.dividedBy(2))
                   .call());
 
   @TempDir private Path directory;

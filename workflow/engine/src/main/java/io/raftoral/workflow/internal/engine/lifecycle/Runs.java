@@ -169,7 +169,7 @@ public final class Runs {
             crashGuard,
             new ResultOffers(runtime),
             memory,
-            new StepLimiter(runtime, memory::maxCalls),
+            new StepLimiter(runtime, memory::maxCalls, memory::setThrottledCalls),
             new RepeatedLines(runtime));
     warnings = new WarningReporter(services);
 
@@ -711,9 +711,10 @@ public final class Runs {
 
   /** A running body lets others start during a drain, also in runs that were already checked. */
   private boolean hasStepInFlight() {
+    long admissions = services.effectAdmission().admissionCount();
     return services.effectAdmission().hasLocalRunning()
         || hosts.values().stream().anyMatch(RunHost::hasLocalOrAtMostOnceInFlight)
-        || services.effectAdmission().hasLocalRunning();
+        || services.effectAdmission().admissionCount() != admissions;
   }
 
   /** Permanently stops all side effects because the node is about to close. */

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.IntSupplier;
 
 /**
@@ -25,12 +26,16 @@ public final class StepLimiter {
   private final ShortLock lock = ShortLock.inner();
   private final EngineRuntime runtime;
   private final IntSupplier maxCalls;
+  private final IntConsumer onThrottledCalls;
 
   @GuardedBy("lock")
   private final Map<String, Step> steps = new HashMap<>();
 
   @GuardedBy("lock")
   private int runningInAllSteps;
+
+  @GuardedBy("lock")
+  private int throttledCalls;
 
   /** What the end of an attempt says about the called service. */
   public enum Signal {
@@ -45,6 +50,7 @@ public final class StepLimiter {
     final AdaptiveLimit limit;
     final SequencedSet<Permit> waiting = new LinkedHashSet<>();
     int running;
+    int throttledCalls;
     boolean isAdjusting;
 
     Step(String name, long nowMs) {
@@ -57,10 +63,13 @@ public final class StepLimiter {
    * Creates the limiter of a node.
    *
    * @param maxCalls how many calls in flight the memory budget allows. Must take no lock
+   * @param onThrottledCalls receives the number of calls in flight whose steps have waiting
+   *     attempts. Must take no lock
    */
-  public StepLimiter(EngineRuntime runtime, IntSupplier maxCalls) {
+  public StepLimiter(EngineRuntime runtime, IntSupplier maxCalls, IntConsumer onThrottledCalls) {
     this.runtime = runtime;
     this.maxCalls = maxCalls;
+    this.onThrottledCalls = onThrottledCalls;
   }
 
   /** An attempt's position among the waiting ones, and then its right to execute. */
@@ -137,6 +146,7 @@ public final class StepLimiter {
       }
       permit.delayed = true;
       step.waiting.add(permit);
+      countThrottledCalls(step);
       if (!step.isAdjusting) {
         step.isAdjusting = true;
         step.limit.onBacklog();
@@ -172,7 +182,16 @@ public final class StepLimiter {
       granted.add(step.waiting.removeFirst());
       grant(granted.getLast());
     }
+    countThrottledCalls(step);
     return granted;
+  }
+
+  @GuardedBy("lock")
+  private void countThrottledCalls(Step step) {
+    throttledCalls -= step.throttledCalls;
+    step.throttledCalls = step.waiting.isEmpty() ? 0 : step.running;
+    throttledCalls += step.throttledCalls;
+    onThrottledCalls.accept(throttledCalls);
   }
 
   @GuardedBy("lock")

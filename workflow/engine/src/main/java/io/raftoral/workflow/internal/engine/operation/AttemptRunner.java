@@ -30,6 +30,7 @@ import org.slf4j.Logger;
  */
 final class AttemptRunner<T extends @Nullable Object> {
   private static final long MOVE_POLL_MS = 20;
+  private static final long DRAIN_POLL_MS = 100;
   private static final long MEMORY_POLL_MS = 250;
   private static final int MAX_MEMORY_POLLS = 20;
 
@@ -40,6 +41,10 @@ final class AttemptRunner<T extends @Nullable Object> {
   private final EffectAttempt<T> attempt;
   private final Branch branch;
   private final AttemptOutcomes<T> outcomes;
+  private final UnsentMark mark;
+
+  /** By how much this attempt's waits have postponed the deadline. */
+  private long postponedMs;
 
   /** The body of a task, once the attempt has been offered to workers. */
   private @Nullable RemoteBody<T> remote;
@@ -57,6 +62,7 @@ final class AttemptRunner<T extends @Nullable Object> {
     this.options = options;
     this.attempt = attempt;
     branch = context.branch();
+    mark = new UnsentMark(context, attempt, attempt.deadlineMs != EffectCall.NO_LIMIT);
   }
 
   /** Runs the attempt and returns the outcome to record. */
@@ -270,15 +276,19 @@ final class AttemptRunner<T extends @Nullable Object> {
       long extensionMs = pausedMs;
       hasWaited |= permit.isDelayed();
       if (hasWaited) {
+        if (!permit.isGranted()) {
+          mark.set(true);
+        }
         attempt.handleSignalsUntil(() -> isStopped() || permit.isGranted(), true);
         if (isCancelled()) {
           return cancelBeforeStart();
         }
-        extensionMs = waitedMs();
         // An older release would take a postponed deadline for a change of the code.
         if (context.services().capabilities().format() >= Format.ELEVENTH) {
-          attempt.postponeDeadline(extensionMs);
+          postponeDeadline();
           extensionMs = 0;
+        } else {
+          extensionMs = waitedMs();
         }
       }
       isCommitted = !hasWaited && !options.platformThread();
@@ -294,6 +304,49 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
+  private void postponeDeadline() {
+    long waitedMs = waitedMs();
+    attempt.postponeDeadline(waitedMs - postponedMs);
+    postponedMs = waitedMs;
+  }
+
+  /**
+   * Waits while a drain holds an unsent attempt. If it has waited, here or on another node, its
+   * total timeout starts now.
+   *
+   * @return false if the branch was cancelled while it waited
+   */
+  private boolean awaitDrain() {
+    boolean hasWaited = false;
+    while (mark.isSet() || isHeldByDrain()) {
+      hasWaited = true;
+      isCommitted = false;
+      mark.set(isHeldByDrain());
+      if (mark.isSet()) {
+        attempt.handleSignalsUntil(
+            this::isStopped, context.services().clock().nowMs() + DRAIN_POLL_MS, false);
+      }
+      if (isCancelled()) {
+        return false;
+      }
+    }
+    if (hasWaited) {
+      postponeDeadline();
+      attempt.extendDeadline(0);
+    }
+    return true;
+  }
+
+  private boolean isHeldByDrain() {
+    String step = localStep();
+    long timeoutMs = Math.min(options.timeoutMs(), options.totalTimeoutMs());
+    return step != null && context.services().effectAdmission().isHeldByDrain(step, timeoutMs);
+  }
+
+  private @Nullable String localStep() {
+    return options.task() == null ? options.qualifiedName(context.workflowType()) : null;
+  }
+
   /**
    * Gives the memory budget time to evict this run or others, if many loaded runs have continued at
    * once. The wait is bounded, because they may all be impossible to evict.
@@ -303,6 +356,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   private boolean awaitMemory() {
     int polls = 0;
     while (!branch.effects().tryReserveGrowth() && !isCancelled() && polls++ < MAX_MEMORY_POLLS) {
+      mark.set(true);
       attempt.handleSignalsUntil(
           this::isCancelled, context.services().clock().nowMs() + MEMORY_POLL_MS, true);
     }
@@ -437,6 +491,9 @@ final class AttemptRunner<T extends @Nullable Object> {
    * @param permitRequest the permit to release when the body returns; null if none is needed
    */
   private Outcome run(EffectPermits.@Nullable PermitRequest permitRequest) {
+    if (mark.isUnsent() && !awaitDrain()) {
+      return cancelBeforeStart();
+    }
     if (!isCommitted) {
       branch.journal().awaitOutputCommit();
     }
@@ -449,7 +506,9 @@ final class AttemptRunner<T extends @Nullable Object> {
       return outcomes.conclude(AttemptFacts.EXPIRED_WHILE_WAITING);
     }
     if (options.delivery() == Delivery.AT_MOST_ONCE
-        && !branch.effects().acquireExecutionRight(options.name())) {
+        && !branch
+            .effects()
+            .acquireExecutionRight(options.name(), localStep(), attempt.effectiveTimeoutMs())) {
       return outcomes.conclude(AttemptFacts.LOST);
     }
     return outcomes.run(

@@ -15,6 +15,7 @@ import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import io.raftoral.workflow.internal.engine.task.TaskBoard;
 import io.raftoral.workflow.internal.wire.Result;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -240,14 +241,16 @@ public final class BranchEffects {
    * incarnation that proposed the intent may run the effect, once, after the intent has been
    * applied. The rule does not depend on clocks.
    *
+   * @param localStep names the step if its body runs on this node
    * @return false if another incarnation holds the right, so the outcome is unknown
    */
-  public boolean acquireExecutionRight(String effect) {
+  public boolean acquireExecutionRight(String effect, @Nullable String localStep, long timeoutMs) {
+    BooleanSupplier mayPropose = () -> mayProposeIntent(localStep, timeoutMs);
     BranchTurn turn = branch.turn();
     if (turn != null) {
-      return appendIntent(turn, effect);
+      return appendIntent(turn, effect, mayPropose);
     }
-    branch.parkUntil(this::tryResolveRight);
+    branch.parkUntil(() -> tryResolveRight(mayPropose));
     try (ShortLock _ = host.hold()) {
       return rightAtNextPosition() == ExecutionRight.HELD;
     }
@@ -257,12 +260,12 @@ public final class BranchEffects {
    * Records the intent of an at-most-once effect in a cooperative run. The intent is a journal
    * entry of its own, because other branches may take the next position of the shared journal.
    */
-  private boolean appendIntent(BranchTurn turn, String effect) {
+  private boolean appendIntent(BranchTurn turn, String effect, BooleanSupplier mayPropose) {
     if (branch.journal().hasIntent()) {
       return false;
     }
     branch.parkUntil(() -> {
-      boolean admitted = mayProposeIntent();
+      boolean admitted = mayPropose.getAsBoolean();
       if (admitted) {
         executionRightPosition = NOT_APPENDED;
       }
@@ -275,10 +278,10 @@ public final class BranchEffects {
     return true;
   }
 
-  private boolean mayProposeIntent() {
+  private boolean mayProposeIntent(@Nullable String localStep, long timeoutMs) {
     throwIfTypePaused();
     return !services.handoffBarrier().tryMarkReady(branch)
-        && services.effectAdmission().admitsAtMostOnce(branch);
+        && services.effectAdmission().admitsAtMostOnce(branch, localStep, timeoutMs);
   }
 
   private long outcomePosition() {
@@ -312,14 +315,14 @@ public final class BranchEffects {
         : ExecutionRight.NONE;
   }
 
-  private boolean tryResolveRight() {
+  private boolean tryResolveRight(BooleanSupplier mayPropose) {
     return switch (rightAtNextPosition()) {
       case NONE -> {
         if (branch.journal().hasIntent()) {
           yield true;
         }
         long next = branch.journal().position() + 1;
-        if (mayProposeIntent() && branch.journal().writer().tryProposeIntent(next)) {
+        if (mayPropose.getAsBoolean() && branch.journal().writer().tryProposeIntent(next)) {
           executionRight = ExecutionRight.PROPOSED;
           executionRightPosition = next;
         }
@@ -537,7 +540,8 @@ public final class BranchEffects {
                 || services.handoffBarrier().tryMarkReady(branch))
         || !services
             .effectAdmission()
-            .tryStart(branch, epoch(), effect.localStep, hasUnconfirmedAtMostOnce())) {
+            .tryStart(
+                branch, epoch(), effect.localStep, effect.timeoutMs, hasUnconfirmedAtMostOnce())) {
       return false;
     }
     if (Invariants.ENABLED) {

@@ -61,6 +61,10 @@ public final class EffectAdmission {
   @GuardedBy("lock")
   private long drainWakeNanos;
 
+  /** How many local steps and intents were admitted. */
+  @GuardedBy("lock")
+  private long admissions;
+
   /** Whether the drain is that of a shutdown, and so does not end. */
   @GuardedBy("lock")
   private boolean closing;
@@ -94,7 +98,11 @@ public final class EffectAdmission {
    * @param hasIntent whether no drain may hold the effect back, because no other node can run it
    */
   boolean tryStart(
-      EffectCaller branch, Epoch epoch, @Nullable String localStep, boolean hasIntent) {
+      EffectCaller branch,
+      Epoch epoch,
+      @Nullable String localStep,
+      long timeoutMs,
+      boolean hasIntent) {
     lock.lock();
     try {
       if (stopped) {
@@ -115,13 +123,8 @@ public final class EffectAdmission {
       if (!ownership.execution().leaseCovers(branch.ownerSlot(), epoch)) {
         return false;
       }
-      if (drain != null && localStep != null && !hasIntent) {
-        long oldestNanos = effects.oldestLocalAgeNanos(runtime.nanoTime());
-        if (oldestNanos < 0
-            || !drain.admits(localStep, TimeUnit.NANOSECONDS.toMillis(oldestNanos))) {
-          held.add(branch);
-          return false;
-        }
+      if (localStep != null && !hasIntent && !tryAdmit(branch, localStep, timeoutMs)) {
+        return false;
       }
       effects.addRunning(branch, runtime.nanoTime(), localStep != null);
       leaseMonitor.scheduleCheck();
@@ -150,11 +153,52 @@ public final class EffectAdmission {
     }
   }
 
-  /** Returns whether the branch may propose the intent of an at-most-once effect. */
-  boolean admitsAtMostOnce(EffectCaller branch) {
+  /**
+   * Returns whether the branch may propose the intent of an at-most-once effect.
+   *
+   * @param localStep names the step if its body runs on this node
+   */
+  boolean admitsAtMostOnce(EffectCaller branch, @Nullable String localStep, long timeoutMs) {
     lock.lock();
     try {
-      return drain == null && !handoffBarrier.blocks(branch);
+      return !handoffBarrier.blocks(branch)
+          && (localStep == null ? drain == null : tryAdmit(branch, localStep, timeoutMs));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @GuardedBy("lock")
+  private boolean tryAdmit(EffectCaller branch, String localStep, long timeoutMs) {
+    if (drain != null && isHeldByDrain(localStep, timeoutMs)) {
+      held.add(branch);
+      return false;
+    }
+    admissions++;
+    return true;
+  }
+
+  /** Whether a drain keeps an attempt of a local step from starting now. */
+  public boolean isHeldByDrain(String localStep, long timeoutMs) {
+    lock.lock();
+    try {
+      if (drain == null) {
+        return false;
+      }
+      long oldestNanos = effects.oldestLocalAgeNanos(runtime.nanoTime());
+      return drainingAll
+          || oldestNanos < 0
+          || !drain.admits(localStep, timeoutMs, TimeUnit.NANOSECONDS.toMillis(oldestNanos));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns a count that rises whenever a local step or its intent is admitted. */
+  public long admissionCount() {
+    lock.lock();
+    try {
+      return admissions;
     } finally {
       lock.unlock();
     }
@@ -209,7 +253,7 @@ public final class EffectAdmission {
   }
 
   /**
-   * Starts or continues a drain: no at-most-once effect starts, and only those local steps that the
+   * Starts or continues a drain: no at-most-once task starts, and only those local steps that the
    * {@link DrainPolicy} admits. Call this periodically.
    *
    * @param isShutdown false for a drain that {@link #tryEndDrain} may end

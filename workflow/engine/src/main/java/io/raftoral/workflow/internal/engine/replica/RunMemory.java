@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every awake run has a small <em>descriptor</em>, its {@link RunHost}, which tracks what is
  * applied to the run. Descriptors cannot be evicted. The rest of the budget is the
- * <em>capacity</em> for loaded runs, which is never less than a quarter of the budget. As memory
+ * <em>capacity</em> for loaded runs, which is never less than a quarter of the budget, nor than
+ * {@linkplain #setThrottledCalls hanging calls} need. As memory
  * fills up:
  *
  * <ol>
@@ -86,6 +87,8 @@ public final class RunMemory {
 
   /** Written under the lock. */
   private volatile long descriptorBytes;
+
+  private volatile int throttledCalls;
 
   // Guarded by the lock. The sets are in the order in which their runs are evicted or loaded.
   private final Map<String, TypeUsage> types = new LinkedHashMap<>();
@@ -589,7 +592,16 @@ public final class RunMemory {
    * memory that a type can use to its other steps. Takes no lock.
    */
   public int maxCalls() {
-    return Math.clamp(capacityBytes() / 5 * 4 / CALLING_RUN_BYTES, 0, Integer.MAX_VALUE);
+    return Math.clamp(unusedByDescriptors() / 5 * 4 / CALLING_RUN_BYTES, 0, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Sets how many calls in flight belong to steps with a backlog. Until they end, the capacity stays
+   * as large as {@link #maxCalls} assumed, so that the backlog's descriptors cannot take what is left
+   * for other steps. Takes no lock.
+   */
+  public void setThrottledCalls(int count) {
+    throttledCalls = count;
   }
 
   /** Returns the present use of the budget. */
@@ -613,6 +625,11 @@ public final class RunMemory {
   // The following methods run under the lock.
 
   private long capacityBytes() {
+    return Math.clamp(
+        throttledCalls * CALLING_RUN_BYTES / 4 * 5, unusedByDescriptors(), budgetBytes);
+  }
+
+  private long unusedByDescriptors() {
     return Math.max(budgetBytes - descriptorBytes, budgetBytes / 4);
   }
 

@@ -715,7 +715,9 @@ public final class Applier {
       writer.put(
           keys.progress(p.slot(), p.run(), p.branch()),
           RecordCodec.encodeProgress(p.first(), p.json()));
-      writer.events.add(new Applied.ProgressReported(p.run(), p.branch(), writer.clockMs()));
+      if (p.first() >= 0) {
+        writer.events.add(new Applied.ProgressReported(p.run(), p.branch(), writer.clockMs()));
+      }
     }
   }
 
