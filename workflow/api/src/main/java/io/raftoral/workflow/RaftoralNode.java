@@ -51,7 +51,7 @@ public interface RaftoralNode extends AutoCloseable {
    * persists the state, and releases the port and data directory.
    *
    * <p>While a leader that executes all workflows waits for a long step, it still starts much shorter
-   * at-least-once steps. With {@link Owners#EVERY_NODE}, the node starts no steps, and hands off each
+   * steps. With {@link Owners#EVERY_NODE}, the node starts no steps, and hands off each
    * workflow once its step has finished.
    *
    * <p>If another thread is already closing the node, this method waits for it, unless the caller is
