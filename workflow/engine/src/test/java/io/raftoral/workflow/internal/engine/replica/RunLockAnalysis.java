@@ -191,6 +191,7 @@ final class RunLockAnalysis {
             call.name().equalsString("hold")
                 && (call.owner().name().equalsString(PACKAGE + "RunLock")
                     || call.owner().name().equalsString(PACKAGE + "RunHost")
+                    || call.owner().name().equalsString(PACKAGE + "BugReporter$Replica")
                     || owner.equals(PACKAGE + "RunHost"));
       } else if (elements.get(i) instanceof LabelTarget target) {
         indexes.put(target.label(), i);
