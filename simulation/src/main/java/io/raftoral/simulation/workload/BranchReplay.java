@@ -192,14 +192,16 @@ final class BranchReplay {
 
   /** Replays an effect with a total timeout across its attempts. */
   private String withTotalTimeout(long inputHash) {
-    long deadlineMs = cursor.timeAt(cursor.now()) + Program.TOTAL_TIMEOUT.toMillis();
+    HistoryEntry start = cursor.now();
+    long deadlineMs = cursor.timeAt(start) + Program.TOTAL_TIMEOUT.toMillis();
     for (int attempt = 1; ; attempt++) {
       String value = outcome(effect(inputHash));
       if (!value.equals(Program.FAILED) || attempt == Program.ATTEMPTS) {
         return value;
       }
       Duration backoff = Program.RETRY.backoffAfter(attempt);
-      if (cursor.timeAt(cursor.now()) + backoff.toMillis() >= deadlineMs) {
+      long nextMs = cursor.timeAt(cursor.now()) + backoff.toMillis();
+      if (nextMs >= deadlineMs + cursor.postponedMs(start)) {
         return value;
       }
       onDoubt();

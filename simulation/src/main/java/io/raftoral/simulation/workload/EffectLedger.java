@@ -84,9 +84,17 @@ final class EffectLedger {
    * @param calls in order
    * @param answers what they returned, as {@code run/place/value}
    */
-  record Seen(List<Call> calls, Set<String> answers, Map<Long, Set<Long>> zeroTimers) {
+  record Seen(
+      List<Call> calls,
+      Set<String> answers,
+      Map<Long, Set<Long>> zeroTimers,
+      Map<Long, Map<Long, Long>> postponements) {
     Seen(Map<Long, Set<Long>> zeroTimers) {
-      this(new ArrayList<>(), new HashSet<>(), zeroTimers);
+      this(zeroTimers, Map.of());
+    }
+
+    Seen(Map<Long, Set<Long>> zeroTimers, Map<Long, Map<Long, Long>> postponements) {
+      this(new ArrayList<>(), new HashSet<>(), zeroTimers, postponements);
     }
 
     /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
@@ -208,7 +216,8 @@ final class EffectLedger {
 
   /** Returns a workflow's calls to the service. */
   Seen seen(String workflowId) {
-    return byWorkflow.computeIfAbsent(workflowId, _ -> new Seen(journals.zeroTimers()));
+    return byWorkflow.computeIfAbsent(
+        workflowId, _ -> new Seen(journals.zeroTimers(), journals.postponements()));
   }
 
   /**

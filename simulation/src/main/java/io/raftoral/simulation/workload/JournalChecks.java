@@ -8,6 +8,8 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Report;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.workflow.internal.engine.state.codec.OutcomeCodec;
+import io.raftoral.workflow.internal.engine.state.model.Outcome;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -45,6 +47,7 @@ final class JournalChecks {
   private final Set<Proposed> proposed = new HashSet<>();
 
   private final Map<Long, Set<Long>> zeroTimers = new HashMap<>();
+  private final Map<Long, Map<Long, Long>> postponements = new HashMap<>();
   private long positions;
 
   /**
@@ -72,6 +75,11 @@ final class JournalChecks {
   /** By run, where timers without a duration are stored. A history does not show durations. */
   Map<Long, Set<Long>> zeroTimers() {
     return zeroTimers;
+  }
+
+  /** By run and position, by how many ms a failed attempt has postponed its total timeout. */
+  Map<Long, Map<Long, Long>> postponements() {
+    return postponements;
   }
 
   /** Checks a written journal record, which holds one or more positions. The key names the last. */
@@ -105,6 +113,10 @@ final class JournalChecks {
       if (isZeroTimer(journalRecord.getOutcome(i))) {
         zeroTimers.computeIfAbsent(run, _ -> new HashSet<>()).add(first + i);
       }
+      long postponedMs = postponedMs(journalRecord.getOutcome(i));
+      if (postponedMs > 0) {
+        postponements.computeIfAbsent(run, _ -> new HashMap<>()).put(first + i, postponedMs);
+      }
     }
     long previous = Objects.requireNonNullElse(lastPositions.put(run, last), 0L);
     if (previous != first - 1) {
@@ -114,6 +126,20 @@ final class JournalChecks {
           "position " + (previous + 1) + " of run " + run + " next",
           "position " + first);
     }
+  }
+
+  private static long postponedMs(ByteString encoded) {
+    Outcome.FailureHandling handling =
+        OutcomeCodec.decode(encoded) instanceof Outcome.EffectDone done
+            ? done.handling()
+            : null;
+    if (handling == null || handling.deadlineMs() == Outcome.FailureHandling.NO_DEADLINE) {
+      return 0;
+    }
+    WorkflowProto.FailedCall call = handling.call();
+    return call == null || call.getDeadlineMs() == 0
+        ? 0
+        : handling.deadlineMs() - call.getDeadlineMs();
   }
 
   private static boolean isZeroTimer(ByteString encoded) {

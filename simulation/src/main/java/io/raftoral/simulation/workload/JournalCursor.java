@@ -574,6 +574,11 @@ final class JournalCursor {
     return true;
   }
 
+  /** The recorded wait that a total timeout, which started at this entry, does not include. */
+  long postponedMs(HistoryEntry start) {
+    return journals.postponedMs(label, start.position());
+  }
+
   HistoryEntry now() {
     HistoryEntry read = take("now");
     latestMs = timeAt(read);

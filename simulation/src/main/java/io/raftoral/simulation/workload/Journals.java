@@ -21,6 +21,7 @@ final class Journals {
 
   private final List<HistoryEntry> all;
   private final Set<Long> zeroTimers;
+  private final Map<Long, Long> postponements;
 
   private final Map<String, Integer> cursors = new HashMap<>();
   private final Map<EffectLedger.Place, Long> expectedInputs = new HashMap<>();
@@ -38,9 +39,10 @@ final class Journals {
    */
   record PassedOver(String branch, long position, long known, String requestId, long dueMs) {}
 
-  Journals(List<HistoryEntry> all, Set<Long> zeroTimers) {
+  Journals(List<HistoryEntry> all, Set<Long> zeroTimers, Map<Long, Long> postponements) {
     this.all = all;
     this.zeroTimers = zeroTimers;
+    this.postponements = postponements;
     long count = 0;
     for (HistoryEntry entry : all) {
       count++;
@@ -113,6 +115,16 @@ final class Journals {
   /** Whether a branch's next entry sets a timer without a duration. */
   boolean isAtZeroTimer(String branch) {
     return zeroTimers.contains(next(branch).position());
+  }
+
+  /** By how much the attempts of a branch since a position have postponed their total timeout. */
+  long postponedMs(String branch, long since) {
+    return postponements.entrySet().stream()
+        .filter(each -> each.getKey() > since && each.getKey() <= passed(branch))
+        .filter(each -> all.get(Math.toIntExact(each.getKey() - 1)).branch().equals(branch))
+        .mapToLong(Map.Entry::getValue)
+        .max()
+        .orElse(0);
   }
 
   boolean atEnd(String branch) {
