@@ -37,7 +37,8 @@ final class AdoptionPatches {
                   .ifThenElse(
                       planted -> planted.pop2().aconst_null(), correct -> correct.with(call))),
       answersOnceABodyHasRun("runWhenWorkerIsFree", "hasIntent", code -> code.pop().iconst_0()),
-      answersOnceABodyHasRun("run", "acquireExecutionRight", code -> code.pop2().iconst_1())
+      answersOnceABodyHasRun(
+          "run", "acquireExecutionRight", code -> code.pop2().pop().pop2().iconst_1())
     };
   }
 
