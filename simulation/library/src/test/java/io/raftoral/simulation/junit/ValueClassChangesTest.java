@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
@@ -80,11 +81,17 @@ class ValueClassChangesTest {
   @JsonIgnoreProperties(ignoreUnknown = true)
   record LenientVerdict(@Nullable String error) {}
 
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+  record SparseVerdict(@Nullable String error) {}
+
   @Test
   void aTaskResultWithOnlyUndeclaredPropertiesNamesARemedyThatWorks() {
     assertThatThrownBy(() -> resultOfOk(Verdict.class))
         .hasMessageContaining("@JsonIgnoreProperties(ignoreUnknown = true)");
-    assertThat(resultOfOk(LenientVerdict.class)).isEqualTo(new LenientVerdict(null));
+    assertThatThrownBy(() -> resultOfOk(LenientVerdict.class))
+        .hasMessageContaining("@JsonInclude(NON_DEFAULT)");
+    assertThat(resultOfOk(SparseVerdict.class)).isEqualTo(new SparseVerdict(null));
   }
 
   private static <T> T resultOfOk(Class<T> declared) {

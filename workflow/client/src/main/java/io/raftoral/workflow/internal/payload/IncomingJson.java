@@ -101,8 +101,9 @@ public final class IncomingJson {
    */
   public static void checkResult(String what, Type type, byte[] json) {
     check(what, type, json);
+    // A class that omits its zeros and nulls would write no property either.
     if (PropertyNames.check(what, type, json)
-        && !JsonTrees.parse(json).equals(JsonTrees.parse(Payloads.ofRequests().reencode(type, json)))) {
+        && !PropertyNames.check(what, type, Payloads.ofRequests().reencode(type, json))) {
       throw new PayloadException(
           what
               + " has none of the properties of "
