@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
-import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.util.List;
@@ -79,13 +77,16 @@ class PayloadRolloutTest {
   }
 
   @Test
-  void aTaskResultWithAnEnumConstantThatTheOwnerLacksFailsTheTask() {
+  void aTaskResultWithAnEnumConstantThatTheOwnerLacksBlocksTheRun() {
     WorkflowType<String, String> oldType = withTask(OldState.class);
-    try (SimulatedCluster cluster = withWorker(oldType, NewState.class, NewState.WAITLISTED)) {
-      assertThatThrownBy(cluster.start(oldType, "a", "")::result)
-          .isInstanceOf(WorkflowFailedException.class)
-          .hasMessageContaining(PayloadException.class.getSimpleName());
-    }
+    assertThatThrownBy(
+            () -> {
+              try (SimulatedCluster cluster =
+                  withWorker(oldType, NewState.class, NewState.WAITLISTED)) {
+                cluster.start(oldType, "a", "").result();
+              }
+            })
+        .hasMessageContainingAll("is blocked", "WAITLISTED", "the run has not failed");
   }
 
   private static <T> WorkflowType<String, String> withUpdate(
