@@ -140,7 +140,8 @@ final class ScheduleCheck {
     return switch (expectations.overlap()) {
       case ALLOW, TERMINATE_OTHER -> false;
       // It was still buffered when the schedule was deleted.
-      case BUFFER_ALL -> timeMs > lastDueTimeMs && wasOpen(expectations.decisions().deletedMs());
+      case BUFFER_ALL, WAIT ->
+          timeMs > lastDueTimeMs && wasOpen(expectations.decisions().deletedMs());
       case SKIP, BUFFER_ONE, CANCEL_OTHER -> wasOpen(decidedMs);
     };
   }
