@@ -194,7 +194,10 @@ class CountedToolsTest {
   void aRestartRepeatsTheToolThatTheBudgetHasStopped() {
     assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result)
         .hasMessageContaining("(3 of 3 calls)");
-    cluster.client().restart("w", cluster.client().restartPoint("w"));
+    assertThatThrownBy(() -> cluster.client().restartPoint("w"))
+        .as("the tool may have changed something before its model call")
+        .hasMessageContaining("pass a position");
+    cluster.client().restart("w", cluster.client().restartPlan("w", 0).position());
     assertThatThrownBy(cluster.client().handle("w", String.class)::result)
         .hasMessageContaining("tool translate failed: " + BudgetExceededException.class.getName());
     assertThat(provider.requests())
