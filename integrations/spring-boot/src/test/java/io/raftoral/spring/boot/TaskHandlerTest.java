@@ -264,7 +264,9 @@ class TaskHandlerTest {
       assertFails(
           valid.withPropertyValues("raftoral.worker.concurrency=0"),
           "raftoral.worker.concurrency: ");
-      assertFails(valid.withPropertyValues("raftoral.worker.lease=10"), "raftoral.worker.lease: ");
+      assertFails(
+          valid.withPropertyValues("raftoral.worker.lease=10ms"), "raftoral.worker.lease: ");
+      assertFails(valid.withPropertyValues("raftoral.worker.lease=10"), "has no unit");
     }
   }
 
