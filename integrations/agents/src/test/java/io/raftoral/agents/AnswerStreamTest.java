@@ -105,6 +105,7 @@ class AnswerStreamTest {
         node.client().start(agent, "a", "?");
         parts = AnswerStream.of(client, "a").iterator();
         assertThat(parts.next()).isEqualTo(AnswerPart.text("You have "));
+        node.close(Duration.ZERO);
       }
       try (RaftoralNode restartedNode = node(directory)) {
         assertThat(parts.next()).isEqualTo(AnswerPart.ANEW);

@@ -229,7 +229,9 @@ final class Bursts {
   private void changeRecovery(ChangeRecovery.Kind kind, List<String> requestIds) {
     List<String> ids = new ArrayList<>(requestIds);
     ids.addFirst("root");
-    add(new Command.ChangeRecovery(state.nowMs(), new ChangeRecovery(kind, ids, "edit")));
+    add(
+        new Command.ChangeRecovery(
+            state.nowMs(), new ChangeRecovery(kind, ids, state.newRequestId())));
   }
 
   /** A run that falls asleep rewrites its waiter's record, in the middle of a per-key queue. */

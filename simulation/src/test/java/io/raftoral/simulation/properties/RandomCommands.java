@@ -96,7 +96,7 @@ final class RandomCommands {
     Holder holder = new Holder(1, 1 + random.nextInt(2));
     Schedule schedule = reader.schedule("s0");
     ExportProgress export = state.applier.exporters().getOrDefault("e", ExportProgress.INITIAL);
-    return switch (random.nextInt(18)) {
+    return switch (random.nextInt(20)) {
       case 0 -> new Command.Wake(nowMs, run.run(), run.slot());
       case 1 ->
           new Command.Intent(nowMs, run.run(), run.slot(), BranchPath.MAIN, author, next - 1, next);
@@ -173,11 +173,30 @@ final class RandomCommands {
               ? null
               : new Command.RetimeSchedule(nowMs, "s0", schedule.progress().nextMs(), nowMs + 30);
       case 15 -> new Command.MigrateFinished(nowMs, 2);
+      case 16 -> has(Format.ELEVENTH) ? reportBug(run, next - 1) : null;
+      case 17 ->
+          has(Format.ELEVENTH)
+              ? new Command.AcceptChange(nowMs, new Request.AcceptChange("t", "e", request))
+              : null;
       default ->
           has(8)
               ? new Command.ContinueWork(nowMs, state.applier.nextStep() + random.nextInt(2))
               : null;
     };
+  }
+
+  /** Some reports withdraw the bug, and some are outdated. */
+  private Command reportBug(RunInfo run, long position) {
+    WorkflowProto.Bug.Builder bug =
+        WorkflowProto.Bug.newBuilder()
+            .setSlot(run.slot())
+            .setRun(run.run())
+            .setDecisions(random.nextInt(2))
+            .setPosition(position);
+    if (random.nextBoolean()) {
+      bug.setStep(WorkflowProto.WaitingStep.newBuilder().setType("t").setEffect("e"));
+    }
+    return new Command.ReportBug(nowMs, bug.build());
   }
 
   private @Nullable Command commonCommand() {

@@ -55,6 +55,8 @@ final class StateReplica {
   /** The size of the cache of open runs, from the next restart on. */
   long cacheBytes = Long.MAX_VALUE;
 
+  private int requests;
+
   StateReplica(long stepBytes) {
     this.stepBytes = stepBytes;
     applier = TestAppliers.withBudget(KEYS, store, stepBytes, cacheBytes);
@@ -119,12 +121,17 @@ final class StateReplica {
     return new Command.Start(nowMs(), id, "t", 1, JSON);
   }
 
+  /** An operator's request is applied only once per ID. */
+  String newRequestId() {
+    return "request" + requests++;
+  }
+
   Command putQueue(String name, QueueLimits limits) {
-    return new Command.PutQueue(nowMs(), new Request.PutQueue(name, limits, false, "put"));
+    return new Command.PutQueue(nowMs(), new Request.PutQueue(name, limits, false, newRequestId()));
   }
 
   Command changeQueue(String name, Request.ChangeQueue.Kind kind) {
-    return new Command.ChangeQueue(nowMs(), new Request.ChangeQueue(name, kind, "change"));
+    return new Command.ChangeQueue(nowMs(), new Request.ChangeQueue(name, kind, newRequestId()));
   }
 
   Command checkpoint(String id, List<Outcome> outcomes) {

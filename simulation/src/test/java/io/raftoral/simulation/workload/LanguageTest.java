@@ -65,10 +65,19 @@ class LanguageTest {
   private static final String DECLARATION =
       "describes a service, so it needs the generated programs with a bank: see SurplusLawsTest";
 
+  private static final String SETTLED = "its default calls all, and catches exceptions";
+
+  private static final String PAIRED =
+      "may wait for an operator, so it needs programs with a service's ledger: see SurplusLawsTest";
+
   /** The methods that programs do not call, each with the reason. */
   private static final Map<String, String> EXCLUDED =
       Map.ofEntries(
           Map.entry("WorkflowContext.sleepUntil/1", "its default sleeps for the remaining time"),
+          Map.entry("WorkflowContext.allSettled/2", SETTLED),
+          Map.entry("WorkflowContext.allSettled/3", SETTLED),
+          Map.entry("Saga.step/1", PAIRED),
+          Map.entry("Saga.step/2", PAIRED),
           Map.entry("Effect.name/0", "only returns the caller's argument"),
           Map.entry(
               "Effect.withPlatformThread/0",
