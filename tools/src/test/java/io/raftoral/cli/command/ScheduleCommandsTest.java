@@ -320,8 +320,8 @@ class ScheduleCommandsTest {
     assertFails(ExitCode.USAGE, "at least PT1S", with(create, "--every", "5ms"));
     assertFails(
         ExitCode.USAGE,
-        "\"wait\" is not one of skip, allow,",
-        with(create, "--every", "1h", "--overlap", "wait"));
+        "\"later\" is not one of skip, allow,",
+        with(create, "--every", "1h", "--overlap", "later"));
     assertFails(ExitCode.REFUSED, "it has 1 fields, not 5", with(create, "--cron", "daily"));
     assertFails(
         ExitCode.REFUSED,
